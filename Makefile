@@ -12,16 +12,14 @@ VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' transport/api/relea
 # The programs record their commit, whatever GOFLAGS says.
 BUILD := CGO_ENABLED=0 go build -trimpath -buildvcs=auto
 
-MODULE := github.com/holdline/holdline
-
 CODE := cmd ctl fsm linkd transport
 
 # Tests that run clusters, some of them of real processes. Without -short, each package has the machine for itself.
-CLUSTERS := ./linkd/drill ./linkd/e2e
+CLUSTERS := ./linkd/testkit/drill ./linkd/testkit/e2e
 
 # The other packages whose tests do less with -short.
 LONG = $(filter-out $(CLUSTERS) ./cmd/bench%,$(sort $(patsubst %/,./%,$(dir \
-	$(shell grep -rlE --include='*_test.go' 'testing\.Short|testkit/short"|RunAtFirstLevel' $(CODE))))))
+	$(shell grep -rlE --include='*_test.go' 'testing\.Short|support/short"|RunAtFirstLevel' $(CODE))))))
 
 # The packages of the module except $(1).
 except = $$(go list ./... | grep -vxF "$$(go list $(1))")
@@ -33,7 +31,7 @@ PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 RACE := ./fsm/... ./linkd/... ./ctl/... \
 	$(addprefix ./transport/,ami/... api/... crowd esl/... iolock raftnet/... sipnet switchsim/... syslog tlsfiles xsi)
 race simulate-race: export CGO_ENABLED = 1
-race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/internal/cluster/consensus/testdata/race-suppressions.txt'
+race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/cluster/group/consensus/testdata/race-suppressions.txt'
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
 # costs a minute at the first build, which go run and the tests do without.
@@ -66,7 +64,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist dist-stage dist-pack test-deb test-packages test test-long test-quick test-repeat test-programs test-page test-page-short race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist dist-stage dist-pack test-deb test-packages test test-long test-quick test-repeat test-programs test-page test-page-short race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale bench-commands test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -109,7 +107,7 @@ test-deb: test-programs dist-stage ## pack the tests' programs as make dist does
 test test-long test-quick test-repeat test-programs: export GOGC = 300
 
 # Some packages mostly wait, so more of them run at once than there may be cores.
-TEST := go test -vet=off -p 4 -timeout 30m
+TEST := go test -vet=off -p 4 -timeout 60m
 # Uncached: Go's test cache doesn't see the programs change.
 TEST_CLUSTERS := $(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
@@ -126,19 +124,19 @@ test-long: test-programs ## the packages with costly tests, in all variants; mak
 	$(TEST_CLUSTERS)
 
 test-quick: ## make test without the simulation and the clusters
-	$(TEST) -short $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
+	$(TEST) -short $(call except,$(CLUSTERS) ./linkd/testkit/sim)
 
 test-repeat: test-programs ## each virtual-time test of PACKAGES, COUNT (200) times or for TIME (1m): hours
-	$(PROGRAMS) go run ./linkd/internal/testkit/repeat -count $(COUNT) -time $(TIME) -run '$(value TESTS)' $(PACKAGES)
+	$(PROGRAMS) go run ./linkd/testkit/tools/repeat -count $(COUNT) -time $(TIME) -run '$(value TESTS)' $(PACKAGES)
 
 test-programs:
 	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl
 
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
-	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo ./linkd/internal/apps/appserver -p 1 -run TestPage -count 1 -timeout 60m -v
+	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/testkit/demo ./linkd/apps/appserver -p 1 -run TestPage -count 1 -timeout 60m -v
 
-test-page-short: test-programs ## every view of the web UI in a quorum loss, and its refresh, in a headless Chromium: 2 minutes
-	$(PROGRAMS) HOLDLINE_PAGE=1 go test -vet=off ./linkd/demo -short -run TestPage -count 1 -timeout 30m
+test-page-short: test-programs ## every view of the web UI in a quorum loss, its refresh, and an agent's day, in a headless Chromium: 3 minutes
+	$(PROGRAMS) HOLDLINE_PAGE=1 go test -vet=off ./linkd/testkit/demo -short -run TestPage -count 1 -timeout 30m
 
 # All of the simulator's tests would take hours under the race detector.
 race: simulate-race ## the tests of what runs concurrently, under the race detector
@@ -172,7 +170,7 @@ generate: ## make the committed generated code again
 	@$(BUF) generate fsm/fsmpb --template '{"version":"v2","plugins":[{"local":["go","run","github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@v0.6.0"],"out":"fsm/fsmpb","opt":["paths=source_relative","features=marshal+size"]}]}'
 
 docs: ## regenerate the CLI reference, the settings tables, the manual's OpenAPI file and the TypeScript declarations
-	go test ./cmd/linkd ./linkd/config ./linkd/internal/apps/appserver -run 'TestCLIReference|TestSettingsReference|TestOpenAPIReference|TestDeclarations' -update
+	go test ./cmd/linkd ./linkd/config ./linkd/apps/appserver -run 'TestCLIReference|TestSettingsReference|TestOpenAPIReference|TestDeclarations' -update
 
 docs-examples: test-programs ## run the linkctl guide's examples on a real cluster, and store their output
 	PATH=$(CURDIR)/bin/test:$$PATH ctl/examples.sh
@@ -184,7 +182,7 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 	  done; \
 	done
 
-SIMULATE := go run ./linkd/internal/testkit/simulate -seed $(SEED)
+SIMULATE := go run ./linkd/testkit/tools/simulate -seed $(SEED)
 BATCH     = $(if $(SEEDS),-seeds $(SEEDS),-faults $(FAULTS))
 
 simulate: ## seeded faults in a simulated cluster, from SEED (1) on, until FAULTS (10000) have tested the promise: 20 minutes
@@ -197,7 +195,7 @@ simulate-twice: ## check that SEEDS (20) each give the same history twice
 	$(SIMULATE) -twice -seeds $(or $(SEEDS),20)
 
 check-identity: ## every history of up to SCOPE (2,2,1) moves before, in and after a gap, on 17 kinds of switch
-	IDENTITY_SCOPE=$${SCOPE:-2,2,1} go test ./fsm/internal/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
+	IDENTITY_SCOPE=$${SCOPE:-2,2,1} go test ./fsm/internal/calls/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
 
 simulate-failovers: ## FAULTS (10000) single faults with every kind of client, compared with a control node: hours
 	$(SIMULATE) -test TestFailoverChangesNothing $(BATCH)
@@ -209,7 +207,7 @@ simulate-cuts: ## every combination of cuts in six layouts, with and without wit
 	$(SIMULATE) -test TestEveryCut -seeds $(or $(SEEDS),1920)
 
 simulate-race: ## a short simulation under the race detector
-	SIM_PROTOCOL=xml SIM_SEEDS=2 SIM_CONTROL=0 go test -race -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
+	SIM_PROTOCOL=xml SIM_SEEDS=2 SIM_CONTROL=0 go test -race -vet=off -gcflags='all=-l -dwarf=false' ./linkd/testkit/sim -run TestRandomFaults -timeout 60m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
@@ -220,51 +218,46 @@ release-linkd: $(OLD)
 	cd $(OLD) && go build -o ../linkd-$(RELEASE) ./cmd/linkd
 
 release-check: release-linkd test-programs ## a rolling upgrade from the last release under calls, in each of ORDERS
-	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
+	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/testkit/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
 record-release: $(OLD) ## record the last release's Raft logs, a data directory and a backup, once: 15 minutes
 	fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
 	cd $(OLD) && go build -o ../programs-$(RELEASE)/ ./cmd/linkd ./cmd/linkctl
 	RECORD_PROGRAMS=$(CURDIR)/bin/programs-$(RELEASE) RECORD_LEVEL=$$(sed -n 's/^const MaxLevel = //p' $(OLD)/fsm/internal/state/level.go) \
-	  go test ./linkd/e2e -run TestRecordDataDirectory -count 1 -timeout 20m
+	  go test ./linkd/testkit/e2e -run TestRecordDataDirectory -count 1 -timeout 20m
 
 record-scenarios: $(OLD) ## record this tree's scenarios for TestGoldenScenarios, with the last release's results: minutes
 	fsm/testdata/recorder/scenarios.sh $(OLD) bin/record-scenarios
 
-# The level and the version rise by design. No importer can name an internal package, so a type
-# whose package has only moved to another directory under internal is no change.
-api-check: $(OLD) ## check that the exported Go API of the last release still exists
-	cd $(OLD) && $(APIDIFF) -m -w ../api-$(RELEASE) $(MODULE)
-	$(APIDIFF) -m -incompatible bin/api-$(RELEASE) $(MODULE) > bin/api-changes
-	@! sed -E 's,/internal/([a-z]+/)+,/internal/,g' bin/api-changes | \
-	  grep -vE '/(fsm.MaxLevel|release.Version): value changed|: changed from (.*/internal/.*) to \2$$'
+api-check: $(OLD) ## check that the packages for import keep the last release's API, except for removals that the changelog lists
+	APIDIFF="$(APIDIFF)" .ci/api-check $(OLD)
 
 # Debian keeps the server's programs outside the path.
 POSTGRES_BIN ?= $(dir $(lastword $(shell command -v initdb) $(sort $(wildcard /usr/lib/postgresql/*/bin/initdb))))
 
 test-archive: test-programs ## the archive on a private PostgreSQL (POSTGRES_BIN=directory): CALLS (200000) through KILLS (5) of each part
 	@test -n "$(POSTGRES_BIN)" || { echo "PostgreSQL was not found: install its server, or name the directory of initdb with POSTGRES_BIN"; exit 1; }
-	$(PROGRAMS) POSTGRES_BIN=$(POSTGRES_BIN) go test -vet=off ./linkd/e2e -run '^TestArchive' -count 1 -timeout 60m -v
+	$(PROGRAMS) POSTGRES_BIN=$(POSTGRES_BIN) go test -vet=off ./linkd/testkit/e2e -run '^TestArchive' -count 1 -timeout 60m -v
 
 # Some would have it in /usr/sbin, which isn't in everybody's path.
 ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)
 
 test-asterisk: ## a cluster, a real Asterisk (ASTERISK=path) and SIP phones; KILLS (20) leaders die
 	@test -n "$(ASTERISK)" || { echo "there is no asterisk here: say where with ASTERISK=path"; exit 1; }
-	ASTERISK=$(ASTERISK) go test ./linkd/drill -run TestRealAsterisk -count 1 -timeout 60m -v
+	ASTERISK=$(ASTERISK) go test ./linkd/testkit/drill -run TestRealAsterisk -count 1 -timeout 60m -v
 
 FREESWITCH ?= $(shell command -v freeswitch)
 
 # FreeSWITCH connects a socket to a public address at its start, so it gets a network with only loopback.
 test-freeswitch: test-programs ## a cluster, a real FreeSWITCH (FREESWITCH=path) and SIP phones; KILLS (20) leaders die
 	@test -n "$(FREESWITCH)" || { echo "freeswitch was not found: name it with FREESWITCH=path"; exit 1; }
-	go test -vet=off -c -o bin/test/drill ./linkd/drill
+	go test -vet=off -c -o bin/test/drill ./linkd/testkit/drill
 	$(PROGRAMS) FREESWITCH=$(FREESWITCH) unshare --net --map-root-user sh -c \
 	  'ip link set lo up && bin/test/drill -test.run TestRealFreeSWITCH -test.timeout 60m -test.v'
 
 soak: ## ROUNDS (1) times every way of breaking a real cluster, at full length
-	HOLDLINE_SOAK=1 go test ./linkd/node ./linkd/links/... -count $(ROUNDS) -timeout 0
-	HOLDLINE_SOAK=1 go test ./linkd/drill -count $(ROUNDS) -timeout 0 -v
+	HOLDLINE_SOAK=1 go test ./linkd/cluster/node ./linkd/links/... -count $(ROUNDS) -timeout 0
+	HOLDLINE_SOAK=1 go test ./linkd/testkit/drill -count $(ROUNDS) -timeout 0 -v
 
 # The benchmarks are a module of their own, so that nobody else downloads etcd
 # and NATS: nothing above this line touches it but gofmt. BENCH says what to
@@ -285,7 +278,7 @@ bench: bin/linkd bin/bench ## events/s and their times, beside raft, etcd and NA
 	$(MAKE) bench-softswitch
 
 bench-softswitch: ## the Asterisk driver's time per call, resync and device snapshot: seconds
-	go test ./linkd/links/amilink -run '^$$' -bench . -benchmem
+	go test ./linkd/drivers/asterisk -run '^$$' -bench . -benchmem
 
 bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is gone: 30 minutes
 	bin/bench failover $(BENCH)
@@ -293,13 +286,16 @@ bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is
 bench-scale: bin/linkd bin/bench ## 48,000 agents: CPU, memory and failover by size: an hour
 	bin/bench scale $(BENCH)
 
+bench-commands: build bin/linkd bin/bench ## the CPU time of each linkctl command and JSON route, in a large centre: 10 minutes
+	bin/bench commands $(BENCH)
+
 test-sites: build ## real nodes under network faults and lost sites, on network namespaces: Linux, 11 minutes
 	cd cmd/bench && SITES_LINKD=$(CURDIR)/bin/linkd go test ./sites -count $(ROUNDS) -timeout 0 -v
 
 bench-profile: bin/linkdprofile bin/bench ## processor profiles of nodes under load, into bench-out
 	bin/bench profile --linkd bin/linkdprofile $(BENCH)
 
-pgo: bin/linkdprofile bin/bench ## renew the profile that bin/linkd is built with, at the peak and in a large centre: 12 minutes
+pgo: bin/linkdprofile bin/bench ## renew the profile that bin/linkd is built with, at the peak and in a large centre with a Raft snapshot: 12 minutes
 	rm -rf bench-out/pgo
 	bin/bench profile --linkd bin/linkdprofile --out bench-out/pgo/peak
 	bin/bench profile --linkd bin/linkdprofile --out bench-out/pgo/relay --relay

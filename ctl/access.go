@@ -9,11 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // access is the address of a cluster with the credentials for it. linkctl login saves it as JSON.
@@ -93,6 +94,9 @@ func readAccess(path string) (a access, err error) {
 	text, err := textfile.Read(path)
 	if err != nil {
 		return a, err
+	}
+	if !utf8.Valid(text) {
+		return a, textfile.ErrNotUTF8
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/cmdline"
+	"github.com/holdline/holdline/transport/lib/cmdline"
 )
 
 // Std is where a command reads its input and writes its answer.

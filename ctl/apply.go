@@ -8,7 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 func applyCommand() *cli.Command {
@@ -62,7 +64,10 @@ func apply(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	q := &apipb.ApplyRequest{Name: strings.ToValidUTF8(name, "?"), Text: string(text), DryRun: true}
+	if err := textfile.CheckHCL(text); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	q := &apipb.ApplyRequest{Name: strings.ToValidUTF8(name, "?"), Text: strings.ToValidUTF8(string(text), "?"), DryRun: true}
 	r, err := c.api.Apply(ctx, q)
 	if err != nil {
 		return err
@@ -97,8 +102,8 @@ func showChanges(s *screen, all []*apipb.SetupChange, done, goesOn bool) {
 	case len(all) == 0:
 		s.linef("nothing to change")
 	case goesOn:
-		s.linef("%s accepted and in progress: linkctl apply --dry-run shows the remainder", plural(len(all), "change"))
+		s.linef("%s accepted and in progress: linkctl apply --dry-run shows the remainder", english.Plural(len(all), "change"))
 	case done:
-		s.linef("%s applied", plural(len(all), "change"))
+		s.linef("%s applied", english.Plural(len(all), "change"))
 	}
 }

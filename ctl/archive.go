@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/ctl/internal/archive"
+	"github.com/holdline/holdline/ctl/internal/english"
 )
 
 func archiveCommand() *cli.Command {
@@ -50,5 +51,5 @@ func runArchive(ctx context.Context, c *cmd) error {
 	if err := a.CatchUp(ctx); err != nil {
 		return err
 	}
-	return c.out.show(reply{object{{"calls", a.Calls}}, func(s *screen) { s.linef("%s archived", plural(a.Calls, "new call")) }})
+	return c.out.show(reply{object{{"calls", a.Calls}}, func(s *screen) { s.linef("%s archived", english.Plural(a.Calls, "new call")) }})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/ctl/internal/backupfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -46,7 +47,7 @@ func backup(ctx context.Context, c *cmd) error {
 }
 
 func contents(h *apipb.BackupHeader) string {
-	return fmt.Sprintf("the configuration, %s and %s of %s", plural(int(h.Tokens), "token"), plural(int(h.Calls), "call record"), when(h.TimeMs).local())
+	return fmt.Sprintf("the configuration, %s and %s of %s", english.Plural(int(h.Tokens), "token"), english.Plural(int(h.Calls), "call record"), when(h.TimeMs).local())
 }
 
 func (c *cmd) writeBackup(ctx context.Context, to io.Writer) (header *apipb.BackupHeader, err error) {

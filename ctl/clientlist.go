@@ -28,7 +28,7 @@ func listClients(ctx context.Context, c *cmd) error {
 		return err
 	}
 	if len(r.Unreachable) > 0 {
-		c.warn([]string{"linkctl: warning: clients may be missing, because these nodes are unreachable or run an older release: " + strings.Join(r.Unreachable, ", ")})
+		c.warn([]string{"linkctl: warning: clients may be missing, because these nodes are unreachable: " + strings.Join(r.Unreachable, ", ")})
 	}
 	at := appliedOf(r.Applied)
 	return c.out.show(reply{

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 var update = flag.Bool("update", false, "write the golden files and the outputs in the docs anew")

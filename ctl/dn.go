@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -115,7 +116,7 @@ func dnDelete(ctx context.Context, c *cmd) error {
 		},
 	})
 	if err == nil && refused > 0 {
-		err = statusError{exitFailed, plural(refused, "device") + " refused"}
+		err = statusError{exitFailed, english.Plural(refused, "device") + " refused"}
 	}
 	return err
 }
@@ -145,6 +146,7 @@ func wholeDevice(s *screen, d *apipb.DeviceInfo, now when) {
 		"provisioned", yesNo(d.Provisioned),
 		"aliases", strings.Join(d.Aliases, ", "),
 		"user id", d.UserId,
+		"wrap-up", d.WrapUp,
 		"service", strings.TrimSuffix(d.Service+": "+d.OutBecause, ": "),
 		"service from", d.ServiceFrom,
 		"site", d.Owner,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 	"github.com/holdline/holdline/transport/api"
 )
 
@@ -40,8 +41,8 @@ func dnAdd(ctx context.Context, c *cmd) error {
 		return err
 	}
 	for _, r := range rows {
-		r.device.Switch = sw
-		if old := existing[r.device.Id]; old.GetProvisioned() && len(changes(old, r.device)) > 0 {
+		r.Device.Switch = sw
+		if old := existing[r.Device.Id]; old.GetProvisioned() && len(changes(old, r.Device)) > 0 {
 			return fmt.Errorf("nothing was changed, because DN %s exists with other settings: use linkctl dn set", old.Id)
 		}
 	}
@@ -49,7 +50,7 @@ func dnAdd(ctx context.Context, c *cmd) error {
 }
 
 // parseNewDNs reads the arguments of dn add. A row's line is the number of its argument.
-func parseNewDNs(args []string) (rows []row, err error) {
+func parseNewDNs(args []string) (rows []dnfile.Row, err error) {
 	settings := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return !strings.Contains(arg, "=") })
 	var ranges []dnRange
 	for i, arg := range args {
@@ -59,7 +60,7 @@ func parseNewDNs(args []string) (rows []row, err error) {
 		if i > 0 && strings.Contains(args[i-1], "=") {
 			return nil, usagef("%q follows a setting: name the DNs first, and quote a setting that has spaces", arg)
 		}
-		if slices.Contains(keywords["kind"], arg) {
+		if slices.Contains(dnfile.Kinds(), arg) {
 			return nil, usagef("%s is a kind of DN: write kind=%[1]s", arg)
 		}
 		for item := range strings.FieldsSeq(strings.ReplaceAll(arg, ",", " ")) {
@@ -78,7 +79,7 @@ func parseNewDNs(args []string) (rows []row, err error) {
 		return nil, usagef("name a DN to add, as in linkctl dn add 2001")
 	}
 	for _, r := range rows {
-		if err := applySettings(r.device, settings); err != nil {
+		if err := applySettings(r.Device, settings); err != nil {
 			return nil, err
 		}
 	}

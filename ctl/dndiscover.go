@@ -14,12 +14,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/ami"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/api/apipb"
 	esl "github.com/holdline/holdline/transport/esl/inventory"
-	"github.com/holdline/holdline/transport/textfile"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/transport/lib/textfile"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 func dnDiscoverCommand() *cli.Command {
@@ -73,7 +74,7 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(reply{
 		object{{"file", file}, {"devices", len(table) - 1}},
-		func(s *screen) { s.linef("%s: %s", file, plural(len(table)-1, "device")) },
+		func(s *screen) { s.linef("%s: %s", file, english.Plural(len(table)-1, "device")) },
 	})
 }
 

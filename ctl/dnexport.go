@@ -12,6 +12,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -50,7 +52,7 @@ func dnExport(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(reply{
 		object{{"file", file}, {"devices", n}},
-		func(s *screen) { s.linef("%s: %s", file, plural(n, "device")) },
+		func(s *screen) { s.linef("%s: %s", file, english.Plural(n, "device")) },
 	})
 }
 
@@ -99,12 +101,12 @@ func (c *cmd) exportTo(ctx context.Context, w io.Writer) (n int, err error) {
 		// A DN that is not provisioned was only named by the switch.
 		all = append(all, slices.DeleteFunc(page, func(d *apipb.DeviceInfo) bool { return !d.Provisioned })...)
 	}
-	written := usedColumns(columns, all)
+	written := dnfile.UsedColumns(dnfile.Columns(), all)
 	if err := out.Write(written); err != nil {
 		return 0, err
 	}
 	for _, d := range all {
-		if err := out.Write(cellsOf(d, written, forSpreadsheet)); err != nil {
+		if err := out.Write(dnfile.ExportRow(d, written, forSpreadsheet)); err != nil {
 			return n, err
 		}
 		n++

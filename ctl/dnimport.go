@@ -10,6 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -19,7 +21,7 @@ func dnImportCommand() *cli.Command {
 		Name:      "import",
 		Usage:     "create and update DNs from a CSV file",
 		ArgsUsage: "FILE.csv",
-		Description: "A header row names the columns: " + columnNames() + ".\n" +
+		Description: "A header row names the columns: " + dnfile.ColumnNames() + ".\n" +
 			"Only id is required; other columns are ignored. A row replaces the DN's whole configuration, so an\n" +
 			"empty or missing cell clears a setting, which is reported. Separate multiple values with |. DNs that\n" +
 			"the file omits are left unchanged. Nothing changes if a line is invalid or the cluster rejects a DN.\n" +
@@ -43,8 +45,8 @@ func (f columnFlag) String() string { return "" }
 
 func (f columnFlag) Set(text string) error {
 	name, title, ok := strings.Cut(text, "=")
-	if title = trimCell(title); !ok || !slices.Contains(columns, name) || name == "id" && title == "" {
-		return fmt.Errorf("write NAME=TITLE, where NAME is one of %s", columnNames())
+	if title = dnfile.TrimCell(title); !ok || !slices.Contains(dnfile.Columns(), name) || name == "id" && title == "" {
+		return fmt.Errorf("write NAME=TITLE, where NAME is one of %s", dnfile.ColumnNames())
 	}
 	f[name] = title
 	return nil
@@ -87,17 +89,17 @@ func dnImport(ctx context.Context, c *cmd) error {
 	case err != nil:
 		return fmt.Errorf("%d of %d rows were imported; run it again for the rest: %w", v.done, len(rows), err)
 	case v.Refused > 0 && v.done > 0 && !v.DryRun:
-		return statusError{exitFailed, fmt.Sprintf("%s refused after the configuration changed: %d of %d rows were imported", plural(int(v.Refused), "row"), v.done, len(rows))}
+		return statusError{exitFailed, fmt.Sprintf("%s refused after the configuration changed: %d of %d rows were imported", english.Plural(int(v.Refused), "row"), v.done, len(rows))}
 	case v.Refused > 0:
-		return statusError{exitFailed, plural(int(v.Refused), "row") + " refused: nothing was changed"}
+		return statusError{exitFailed, english.Plural(int(v.Refused), "row") + " refused: nothing was changed"}
 	}
 	return nil
 }
 
 // readRows reads the file of dn import, and gives every row a switch.
-func (c *cmd) readRows(ctx context.Context, file string) (rows []row, notes []string, err error) {
-	o := csvOptions{sw: c.String("switch"), mapped: c.Generic("column").(columnFlag)}
-	if o.delimiter, err = delimiterOf(c.String("delimiter")); err != nil {
+func (c *cmd) readRows(ctx context.Context, file string) (rows []dnfile.Row, notes []string, err error) {
+	o := dnfile.Options{Switch: c.String("switch"), Mapped: c.Generic("column").(columnFlag)}
+	if o.Delimiter, err = delimiterOf(c.String("delimiter")); err != nil {
 		return nil, nil, err
 	}
 	text, err := c.readText(file)
@@ -107,25 +109,25 @@ func (c *cmd) readRows(ctx context.Context, file string) (rows []row, notes []st
 	if err := c.checkRoom(ctx, file, text, o); err != nil {
 		return nil, nil, fmt.Errorf("nothing was changed: %w", err)
 	}
-	rows, notes, err = readDNs(file, text, o)
-	if wrong, ok := errors.AsType[fileErrors](err); ok {
+	rows, notes, err = dnfile.Read(file, text, o)
+	if wrong, ok := errors.AsType[dnfile.Errors](err); ok {
 		return nil, nil, c.rejected(file, each(wrong, error.Error))
 	}
 	only := ""
 	for _, r := range rows {
-		if r.device.Switch == "" && only == "" {
+		if r.Device.Switch == "" && only == "" {
 			if only, err = c.theSwitch(ctx); err != nil {
-				return nil, nil, fmt.Errorf("%s:%d names no switch: %w", file, r.line, err)
+				return nil, nil, fmt.Errorf("%s:%d names no switch: %w", file, r.Line, err)
 			}
 		}
-		r.device.Switch = or(r.device.Switch, only)
+		r.Device.Switch = or(r.Device.Switch, only)
 	}
 	return rows, notes, nil
 }
 
 // importRows has the cluster check all rows before it stores the first one.
-func (c *cmd) importRows(ctx context.Context, v *importView, rows []row) error {
-	slices.SortStableFunc(rows, func(a, b row) int { return strings.Compare(a.device.Switch, b.device.Switch) })
+func (c *cmd) importRows(ctx context.Context, v *importView, rows []dnfile.Row) error {
+	slices.SortStableFunc(rows, func(a, b dnfile.Row) int { return strings.Compare(a.Device.Switch, b.Device.Switch) })
 	had := map[string]map[string]*apipb.DeviceInfo{} // by switch and ID, before the import
 	if v.DryRun {
 		return c.sendRows(ctx, v, rows, had)
@@ -143,11 +145,11 @@ func (c *cmd) importRows(ctx context.Context, v *importView, rows []row) error {
 }
 
 // sendRows sends the rows and collects their results in v. A dry run also fills had.
-func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, had map[string]map[string]*apipb.DeviceInfo) error {
+func (c *cmd) sendRows(ctx context.Context, v *importView, rows []dnfile.Row, had map[string]map[string]*apipb.DeviceInfo) error {
 	for _, batch := range bySwitch(rows) {
-		sw := batch[0].device.Switch
+		sw := batch[0].Device.Switch
 		q := &apipb.PutDevicesRequest{Switch: sw, DryRun: v.DryRun,
-			Devices: each(batch, func(r row) *apipb.DeviceInfo { return r.device })}
+			Devices: each(batch, func(r dnfile.Row) *apipb.DeviceInfo { return r.Device })}
 		r, err := c.api.PutDevices(ctx, q)
 		if errors.Is(err, api.ErrNotFound) {
 			r = &apipb.PutDevicesResponse{Refused: uint32(len(batch)), Results: slices.Repeat(
@@ -156,7 +158,7 @@ func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, had map[s
 			return err
 		}
 		if len(r.Results) != len(batch) {
-			return fmt.Errorf("the node returned results for %d of %d rows, starting at %s:%d", len(r.Results), len(batch), v.File, batch[0].line)
+			return fmt.Errorf("the node returned results for %d of %d rows, starting at %s:%d", len(r.Results), len(batch), v.File, batch[0].Line)
 		}
 		if v.DryRun && r.Changed > 0 {
 			if had[sw], err = c.configured(ctx, sw, batch); err != nil {
@@ -169,10 +171,10 @@ func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, had map[s
 }
 
 // configured reads the switch's devices as they are.
-func (c *cmd) configured(ctx context.Context, sw string, batch []row) (map[string]*apipb.DeviceInfo, error) {
+func (c *cmd) configured(ctx context.Context, sw string, batch []dnfile.Row) (map[string]*apipb.DeviceInfo, error) {
 	q := &apipb.DevicesRequest{Read: c.read(), Switch: sw}
 	if len(batch) == 1 {
-		q.Id = batch[0].device.Id
+		q.Id = batch[0].Device.Id
 	}
 	all, _, err := pages(0, c.devices(ctx, q, &applied{}))
 	byID := make(map[string]*apipb.DeviceInfo, len(all))
@@ -183,9 +185,9 @@ func (c *cmd) configured(ctx context.Context, sw string, batch []row) (map[strin
 }
 
 // bySwitch cuts rows where the switch changes: a node stores all rows of one or none.
-func bySwitch(rows []row) (all [][]row) {
+func bySwitch(rows []dnfile.Row) (all [][]dnfile.Row) {
 	for i, r := range rows {
-		if i == 0 || r.device.Switch != rows[i-1].device.Switch {
+		if i == 0 || r.Device.Switch != rows[i-1].Device.Switch {
 			all = append(all, nil)
 		}
 		all[len(all)-1] = append(all[len(all)-1], r)

@@ -12,9 +12,9 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // write makes a file for one test.
@@ -211,7 +211,7 @@ func TestForeignColumns(t *testing.T) {
 	file := write(t, "id;Durchwahl;\"Nr, extern\";kind;stie;sites\n7;3001;+4930111;phone;;x\n")
 	r := run(t, []string{serve(t, f)}, "dn", "import", "--switch", "pbx1", "--column", "id=durchwahl", "--column", "aliases=Nr, extern", "--column", "kind=", file)
 	r.want(t, exitOK, "did you mean site?\n"+file+": 3 columns ignored: id, kind, sites;")
-	if d := f.devices["pbx1/3001"]; d == nil || cellOf(d, "aliases") != "+4930111" {
+	if d := f.devices["pbx1/3001"]; d == nil || dnfile.Cell(d, "aliases") != "+4930111" {
 		t.Errorf("stored %v", d)
 	}
 }
@@ -228,7 +228,8 @@ func TestDryRunNeverReportsAnImport(t *testing.T) {
 func TestBadFilesAreNotBlamedOnTheNetwork(t *testing.T) {
 	addr := serve(t, newFake())
 	run(t, []string{addr}, "apply", "--dry-run", write(t, "# B\xfcro\r\n")).want(t, exitOK, "")
-	run(t, []string{addr}, "apply", "--dry-run", write(t, "PK\x03\x04\xff")).want(t, exitFailed, "dns.csv: the file is a ZIP archive")
+	run(t, []string{addr}, "apply", "--dry-run", write(t, "PK\x03\x04\x14\x00\xff")).want(t, exitFailed, "dns.csv: line 1: a NUL byte shows a workbook")
+	run(t, []string{addr}, "apply", "--dry-run", write(t, "# B\xfcro\nsite = \"B\xfcro\"\n")).want(t, exitFailed, "dns.csv: line 2: the text is not UTF-8")
 	run(t, []string{addr}, "dn", "import", "--switch", "\xfc", write(t, "id\n1\n")).want(t, exitUsage, "not valid UTF-8")
 }
 
@@ -248,7 +249,7 @@ func TestImportPastTheLimitAsksNoNode(t *testing.T) {
 	for i := range api.MaxDevices {
 		text = append(strconv.AppendInt(text, int64(i), 10), '\n')
 	}
-	if _, rows, _ := planDNs("dns.csv", text, csvOptions{}); rows != api.MaxDevices {
+	if _, rows, _ := dnfile.Plan("dns.csv", text, dnfile.Options{}); rows != api.MaxDevices {
 		t.Errorf("%d rows were counted", rows)
 	}
 	r := run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, string(text)+"x\n"))
@@ -261,11 +262,4 @@ func TestImportTooLargeToExportAsksNoNode(t *testing.T) {
 		text = fmt.Appendf(text, "%d,+%040[1]d\n", i)
 	}
 	run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, string(text))).want(t, exitFailed, "more than 16 MiB")
-}
-
-func TestPlanListsIDsBySwitch(t *testing.T) {
-	planned, _, _ := planDNs("dns.csv", []byte("switch;ext\na;'01\n;2\nswitch;ext\na;3.0\n"), csvOptions{sw: "b"})
-	if got := fmt.Sprint(each(planned, func(p *apipb.PlannedDevices) any { return fmt.Sprint(p.Switch, p.Ids) })); got != "[a[01 3] b[2]]" {
-		t.Error(got)
-	}
 }

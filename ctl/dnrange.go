@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -48,7 +49,7 @@ func parseRange(item string, argument int) (r dnRange, err error) {
 }
 
 // expandRanges returns a row for each DN, once. It first checks that a cluster can hold them.
-func expandRanges(ranges []dnRange) (rows []row, err error) {
+func expandRanges(ranges []dnRange) (rows []dnfile.Row, err error) {
 	var total uint64
 	for _, r := range ranges {
 		total += r.size
@@ -64,7 +65,7 @@ func expandRanges(ranges []dnRange) (rows []row, err error) {
 				id += fmt.Sprintf("%0*d", r.width, r.first+i)
 			}
 			if !seen[id] {
-				rows = append(rows, row{r.argument, &apipb.DeviceInfo{Id: id, Provisioned: true}})
+				rows = append(rows, dnfile.Row{Line: r.argument, Device: &apipb.DeviceInfo{Id: id, Provisioned: true}})
 			}
 			seen[id] = true
 		}

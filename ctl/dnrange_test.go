@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 )
 
 func TestRangeIsExpandedOrRefused(t *testing.T) {
@@ -19,7 +21,7 @@ func TestRangeIsExpandedOrRefused(t *testing.T) {
 		strings.Repeat("10000-19999,", 51): "the limit of a cluster",
 	} {
 		rows, err := parseNewDNs([]string{argument})
-		got := fmt.Sprint(each(rows, func(r row) string { return r.device.Id }), err)
+		got := fmt.Sprint(each(rows, func(r dnfile.Row) string { return r.Device.Id }), err)
 		if !strings.Contains(got, want) {
 			t.Errorf("%.30s: %.100s, want %s", argument, got, want)
 		}

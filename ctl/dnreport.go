@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -44,7 +46,7 @@ type changeView struct {
 	To    string `json:"to"`
 }
 
-func (v *importView) add(batch []row, r *apipb.PutDevicesResponse, had map[string]*apipb.DeviceInfo) {
+func (v *importView) add(batch []dnfile.Row, r *apipb.PutDevicesResponse, had map[string]*apipb.DeviceInfo) {
 	v.Created += r.Created
 	v.Changed += r.Changed
 	v.Unchanged += r.Unchanged
@@ -58,11 +60,11 @@ func (v *importView) add(batch []row, r *apipb.PutDevicesResponse, had map[strin
 		}
 		row := batch[i]
 		for _, w := range result.Warnings {
-			v.Warnings = append(v.Warnings, fmt.Sprintf("%s:%d: warning: %s", v.File, row.line, w))
+			v.Warnings = append(v.Warnings, fmt.Sprintf("%s:%d: warning: %s", v.File, row.Line, w))
 		}
-		out := importResult{row.line, row.device.Switch, row.device.Id, result.Result, result.Error, []changeView{}}
-		if old := had[row.device.Id]; old != nil && result.Result == "changed" {
-			out.Changes = changes(old, row.device)
+		out := importResult{row.Line, row.Device.Switch, row.Device.Id, result.Result, result.Error, []changeView{}}
+		if old := had[row.Device.Id]; old != nil && result.Result == "changed" {
+			out.Changes = changes(old, row.Device)
 		}
 		v.Results = append(v.Results, out)
 	}
@@ -71,21 +73,13 @@ func (v *importView) add(batch []row, r *apipb.PutDevicesResponse, had map[strin
 // changes compares the columns of two devices. An empty cell equals the column's default.
 func changes(old, new *apipb.DeviceInfo) []changeView {
 	diff := []changeView{}
-	for _, c := range columns {
-		usual := defaultCell(c)
-		if from, to := cellOf(old, c), cellOf(new, c); or(from, usual) != or(to, usual) {
+	for _, c := range dnfile.Columns() {
+		usual := dnfile.DefaultCell(c)
+		if from, to := dnfile.Cell(old, c), dnfile.Cell(new, c); or(from, usual) != or(to, usual) {
 			diff = append(diff, changeView{c, from, to})
 		}
 	}
 	return diff
-}
-
-// defaultCell returns the value for which an empty cell of a column stands.
-func defaultCell(column string) string {
-	if words, ok := keywords[column]; ok {
-		return words[0]
-	}
-	return ""
 }
 
 func (v *importView) refusals() []importResult {
@@ -111,7 +105,7 @@ func (v *importView) text(s *screen) {
 	if v.Refused == 0 {
 		v.cleared(s)
 	}
-	s.linef("%s: %d created, %d changed, %d unchanged, %d refused", plural(v.Rows, "row"), v.Created, v.Changed, v.Unchanged, v.Refused)
+	s.linef("%s: %d created, %d changed, %d unchanged, %d refused", english.Plural(v.Rows, "row"), v.Created, v.Changed, v.Unchanged, v.Refused)
 	if v.DryRun {
 		s.linef("(dry run: nothing was changed)")
 	}
@@ -130,9 +124,9 @@ func (v *importView) cleared(s *screen) {
 			}
 		}
 	}
-	for _, c := range columns {
+	for _, c := range dnfile.Columns() {
 		if len(ids[c]) > 0 {
-			s.linef("%s %s of %s: %s", verb, c, plural(len(ids[c]), "DN"), someOf(ids[c], 10))
+			s.linef("%s %s of %s: %s", verb, c, english.Plural(len(ids[c]), "DN"), english.SomeOf(ids[c], 10))
 		}
 	}
 }

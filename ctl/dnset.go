@@ -8,6 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -16,7 +18,7 @@ func dnSetCommand() *cli.Command {
 		Name:      "set",
 		Usage:     "change settings of one DN",
 		ArgsUsage: "DN SETTING=VALUE...",
-		Description: "The settings are the columns of import: " + strings.Join(columns[2:], ", ") + ".\n" +
+		Description: "The settings are the columns of import: " + strings.Join(dnfile.Columns()[2:], ", ") + ".\n" +
 			"Other settings are left unchanged. An empty value clears a setting. Separate multiple values with |.\n\n" +
 			examples("linkctl dn set 2001 service_from=register", "linkctl dn set --switch pbx1 9000 'further_routes=2001|2002'"),
 		Flags: []cli.Flag{
@@ -46,17 +48,17 @@ func dnSet(ctx context.Context, c *cmd) error {
 	if err := applySettings(d, settings); err != nil {
 		return err
 	}
-	return c.storeDNs(ctx, id, []row{{1, d}}, "the device was not changed")
+	return c.storeDNs(ctx, id, []dnfile.Row{{Line: 1, Device: d}}, "the device was not changed")
 }
 
 // applySettings changes a device by arguments of the form SETTING=VALUE.
 func applySettings(d *apipb.DeviceInfo, settings []string) error {
 	for _, s := range settings {
 		name, value, ok := strings.Cut(s, "=")
-		if !ok || !slices.Contains(columns[2:], name) {
-			return usagef("%s: write SETTING=VALUE, where SETTING is one of %s", s, strings.Join(columns[2:], ", "))
+		if !ok || !slices.Contains(dnfile.Columns()[2:], name) {
+			return usagef("%s: write SETTING=VALUE, where SETTING is one of %s", s, strings.Join(dnfile.Columns()[2:], ", "))
 		}
-		if err := setCell(d, name, value); err != nil {
+		if err := dnfile.SetCell(d, name, value); err != nil {
 			return usageError{err.Error()}
 		}
 	}
@@ -64,11 +66,11 @@ func applySettings(d *apipb.DeviceInfo, settings []string) error {
 }
 
 // storeDNs imports rows from the command line, and prints the result. source stands for the file's name.
-func (c *cmd) storeDNs(ctx context.Context, source string, rows []row, refusal string, warnings ...string) error {
+func (c *cmd) storeDNs(ctx context.Context, source string, rows []dnfile.Row, refusal string, warnings ...string) error {
 	v := newImportView(c, source, len(rows))
 	v.Warnings = append(v.Warnings, warnings...)
 	if err := c.importRows(ctx, v, rows); err != nil {
-		return fmt.Errorf("store %s: %w", plural(len(rows), "DN"), err)
+		return fmt.Errorf("store %s: %w", english.Plural(len(rows), "DN"), err)
 	}
 	c.warn(v.Warnings)
 	if err := c.out.show(v); err != nil {

@@ -2,12 +2,12 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -18,7 +18,7 @@ func dnSyncCommand() *cli.Command {
 		Usage: "add the new phones, queues and aliases of an Asterisk or a FreeSWITCH",
 		Description: "It also changes existing DNs: a user's further device becomes an alias, unless you specify --only-new.\n" +
 			"It deletes nothing, so it can run from a timer. A device that may be a trunk or another tenant's is\n" +
-			"skipped with a warning, which does not change the exit status.\n\n" +
+			"skipped with a warning, which does not change the exit status. So is a DN's new display name.\n\n" +
 			examples("linkctl dn sync --dry-run", "linkctl dn sync --switch pbx", "linkctl dn sync --only-new"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"},
@@ -35,22 +35,16 @@ func dnSync(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	if !r.OnlyNew {
-		return errors.New("nothing was changed, because dn sync needs version 0.16 on the nodes: until the upgrade, use linkctl dn add")
-	}
-	if q.WithoutNewAliases { // a node before 0.18 ignores that
-		r.NewAliases = nil
-	}
-	var rows []row
+	var rows []dnfile.Row
 	for i, d := range r.Devices {
-		rows = append(rows, row{i + 1, &apipb.DeviceInfo{Switch: r.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName, Provisioned: true}})
+		rows = append(rows, dnfile.Row{Line: i + 1, Device: &apipb.DeviceInfo{Switch: r.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName, Provisioned: true}})
 	}
 	extended, err := c.withNewAliases(ctx, r)
 	if err != nil {
 		return err
 	}
 	for _, d := range extended {
-		rows = append(rows, row{len(rows) + 1, d})
+		rows = append(rows, dnfile.Row{Line: len(rows) + 1, Device: d})
 	}
 	return c.storeDNs(ctx, r.Switch, rows, "no DN was added", each(r.Warnings, func(text string) string { return "linkctl: warning: " + text })...)
 }

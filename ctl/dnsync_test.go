@@ -10,18 +10,18 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
-// furtherDevice is a node that finds a new phone, and another device of DN 5000. Like 0.17, it always lists both.
+// furtherDevice is a node that finds a new phone, and another device of DN 5000.
 type furtherDevice struct {
 	*fake
 	apipbconnect.UnimplementedConfigurationHandler
 }
 
-func (furtherDevice) Discover(context.Context, *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error) {
-	return connect.NewResponse(&apipb.DiscoverResponse{
-		Switch: "pbx1", OnlyNew: true,
-		Devices:    []*apipb.DiscoveredDevice{{Id: "5001", Kind: "station", Aliases: []string{"bob"}}},
-		NewAliases: []*apipb.DiscoveredDevice{{Id: "5000", Aliases: []string{"ada-app"}}},
-	}), nil
+func (furtherDevice) Discover(_ context.Context, q *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error) {
+	r := &apipb.DiscoverResponse{Switch: "pbx1", Devices: []*apipb.DiscoveredDevice{{Id: "5001", Kind: "station", Aliases: []string{"bob"}}}}
+	if !q.Msg.WithoutNewAliases {
+		r.NewAliases = []*apipb.DiscoveredDevice{{Id: "5000", Aliases: []string{"ada-app"}}}
+	}
+	return connect.NewResponse(r), nil
 }
 
 func TestSyncAddsAliasesToExistingDNsUnlessOnlyNew(t *testing.T) {

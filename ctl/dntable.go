@@ -3,6 +3,7 @@ package ctl
 import (
 	"slices"
 
+	"github.com/holdline/holdline/ctl/internal/dnfile"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -12,9 +13,9 @@ import (
 func deviceTable(sw string, devices []inventory.Device, existing ...*apipb.DeviceInfo) [][]string {
 	rows := mergeDevices(sw, devices, existing)
 	written := []string{"switch", "id", "kind", "aliases"}
-	for _, column := range columns {
+	for _, column := range dnfile.Columns() {
 		isSet := func(d *apipb.DeviceInfo) bool {
-			return cellOf(d, column) != "" && cellOf(d, column) != defaultCell(column)
+			return dnfile.Cell(d, column) != "" && dnfile.Cell(d, column) != dnfile.DefaultCell(column)
 		}
 		if !slices.Contains(written, column) && slices.ContainsFunc(rows, isSet) {
 			written = append(written, column)
@@ -22,7 +23,7 @@ func deviceTable(sw string, devices []inventory.Device, existing ...*apipb.Devic
 	}
 	table := [][]string{written}
 	for _, d := range rows {
-		table = append(table, cellsOf(d, written, false))
+		table = append(table, dnfile.ExportRow(d, written, false))
 	}
 	return table
 }

@@ -27,9 +27,15 @@ type reviewedEdit struct {
 }
 
 // review has the node check an edit. It fails if another block would change too, as it would after a
-// concurrent change by another operator.
+// concurrent change by another operator. The export has no DNs, so they stay as they are.
 func (c *cmd) review(ctx context.Context, change edit) (*reviewedEdit, error) {
-	export, err := c.api.Export(ctx, &apipb.ExportRequest{Read: &apipb.Read{Leader: true}})
+	return c.reviewExport(ctx, &apipb.ExportRequest{WithoutDns: true}, change)
+}
+
+// reviewExport is review of an export that the caller chooses.
+func (c *cmd) reviewExport(ctx context.Context, which *apipb.ExportRequest, change edit) (*reviewedEdit, error) {
+	which.Read = &apipb.Read{Leader: true}
+	export, err := c.api.Export(ctx, which)
 	if err != nil {
 		return nil, err
 	}
@@ -70,8 +76,12 @@ func (c *cmd) plan(ctx context.Context, change edit) (*reviewedEdit, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.warn(each(e.warnings, func(w string) string { return "linkctl: " + w }))
+	c.warnOf(e)
 	return e, nil
+}
+
+func (c *cmd) warnOf(e *reviewedEdit) {
+	c.warn(each(e.warnings, func(w string) string { return "linkctl: " + w }))
 }
 
 // modifies reports whether the edit changes or removes a block that exists.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -43,7 +44,7 @@ func erase(ctx context.Context, c *cmd) error {
 			s.linef("no call has the number %s", q.Number)
 			return
 		}
-		s.linef("%s %s and %s of %s", verb, plural(int(r.Calls), "call"), plural(int(r.Events), "event"), or(strings.Join(r.Numbers, ", "), q.Number))
+		s.linef("%s %s and %s of %s", verb, english.Plural(int(r.Calls), "call"), english.Plural(int(r.Events), "event"), or(strings.Join(r.Numbers, ", "), q.Number))
 	}})
 	if err == nil && len(r.Active) > 0 {
 		return statusError{exitFailed, "calls with this number have not ended (" + strings.Join(each(r.Active, number), ", ") + "): repeat the command when they have"}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -92,9 +93,6 @@ func failoverList(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	if len(r.History) == 0 && r.Failover != nil && r.Failover.Kind != "start" {
-		c.warn([]string{"linkctl: warning: nodes before 0.15 keep no history; linkctl failover show has the last failover"})
-	}
 	return c.out.show(&listing[*apipb.PastFailover]{
 		applied: appliedOf(r.Applied), name: "failovers", rows: r.History,
 		titles: "BEGAN CAUSE FROM TO PAUSE GAPS",
@@ -116,7 +114,7 @@ func gapsColumn(claimed []*apipb.FailoverGap) string {
 	var gaps []string
 	for _, g := range claimed {
 		if g.Devices > 0 {
-			gaps = append(gaps, plural(int(g.Devices), "device")+" of "+g.Switch)
+			gaps = append(gaps, english.Plural(int(g.Devices), "device")+" of "+g.Switch)
 		}
 	}
 	return or(strings.Join(gaps, ", "), "none")

@@ -72,8 +72,25 @@ func answer[R any](r *R, err error) (*connect.Response[R], error) {
 	return connect.NewResponse(r), nil
 }
 
-func (f *fake) Status(context.Context, *connect.Request[apipb.StatusRequest]) (*connect.Response[apipb.StatusResponse], error) {
-	return answer(f.status, f.enter("Status"))
+// Status adds a verdict that lists the findings, unless the test has set one or the request is local.
+func (f *fake) Status(_ context.Context, q *connect.Request[apipb.StatusRequest]) (*connect.Response[apipb.StatusResponse], error) {
+	err := f.enter("Status")
+	if f.status.Verdict != nil || q.Msg.Local {
+		return answer(f.status, err)
+	}
+	r := proto.CloneOf(f.status)
+	r.Verdict = &apipb.Verdict{HealthWithClients: r.Health, Settled: true}
+	for _, found := range r.Findings {
+		if found.Name == "switch_on_trial" {
+			r.Verdict.Trials = append(r.Verdict.Trials, found)
+		}
+		if found.Health == "ok" {
+			r.Verdict.Notes = append(r.Verdict.Notes, found)
+		} else {
+			r.Verdict.Problems = append(r.Verdict.Problems, &apipb.Problem{Finding: found})
+		}
+	}
+	return answer(r, err)
 }
 
 func (f *fake) Alarms(context.Context, *connect.Request[apipb.AlarmsRequest]) (*connect.Response[apipb.AlarmsResponse], error) {

@@ -3,7 +3,6 @@ package ctl
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -40,10 +39,7 @@ func gapsList(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	h, at := r.GapHistory, appliedOf(r.Applied)
-	if h == nil {
-		return errors.New("list gaps: nodes before 0.16 keep no such list; use linkctl failover list and linkctl alarms --history")
-	}
+	h, at := cmp.Or(r.GapHistory, new(apipb.GapHistory)), appliedOf(r.Applied)
 	o := object{{"applied", at}, {"gaps", objectsOf(h.Gaps)}, {"client_losses", objectsOf(h.ClientLosses)}, {"partial", h.Partial}}
 	return c.out.show(reply{o, func(s *screen) {
 		if len(h.Gaps) == 0 {
@@ -56,9 +52,6 @@ func gapsList(ctx context.Context, c *cmd) error {
 			s.table("REPORTED CLIENT LOSS", each(h.ClientLosses, func(a *apipb.AlarmInfo) []string {
 				return []string{when(a.RaisedMs).local(), a.Object, a.Text}
 			}))
-		}
-		if h.Partial {
-			s.linef("(the list is incomplete below feature level 16: also see linkctl failover list and linkctl alarms --history)")
 		}
 		at.footnote(s)
 	}})

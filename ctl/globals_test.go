@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // A flag wins wherever it stands; the innermost wins over the outer, and any

@@ -96,7 +96,7 @@ const unbounded = 1 << 30
 // arityOf reads it off the usage text: NAME is needed, [NAME] may be left out,
 // NAME... repeats.
 func arityOf(usage string) (a arity) {
-	for _, word := range strings.Fields(usage) {
+	for word := range strings.FieldsSeq(usage) {
 		if !strings.HasPrefix(word, "[") {
 			a.min++
 		}

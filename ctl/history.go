@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 func historyCommand() *cli.Command {

@@ -4,13 +4,17 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // timePerKB is added to the default timeout for each kilobyte of a file: a node needs
 // seconds for 50,000 DNs.
 const timePerKB = 20 * time.Millisecond
+
+// shownErrors is how many lines of errors or warnings are printed.
+const shownErrors = 20
 
 // readText reads and decodes a file that is to be sent to a node, or standard input for "-".
 // Unless --timeout is set, it extends the timeout according to the size.
@@ -59,7 +63,7 @@ func (c *cmd) warn(lines []string) {
 // rejected prints the errors of a file, and returns the error to exit with.
 func (c *cmd) rejected(file string, errors []string) error {
 	c.warn(errors)
-	return statusError{exitFailed, plural(len(errors), "error") + " in " + file + ": nothing was changed"}
+	return statusError{exitFailed, english.Plural(len(errors), "error") + " in " + file + ": nothing was changed"}
 }
 
 // explainEmpty prints why a list has no rows, if the node gave a reason.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -53,5 +54,5 @@ func removalWarning(r *apipb.StatusResponse, id string) string {
 	if 2*(working-1) > voters {
 		return ""
 	}
-	return fmt.Sprintf("without %s, the cluster has %s, and the loss of any one stops all service; add another node first (docs/guides/operations.md)", id, plural(working, "working voter"))
+	return fmt.Sprintf("without %s, the cluster has %s, and the loss of any one stops all service; add another node first (docs/guides/operations.md)", id, english.Plural(working, "working voter"))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -78,7 +79,7 @@ func memberRemove(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	result, text := "removed", fmt.Sprintf("%s was removed from the cluster, which now has %s", r.Id, plural(int(r.Voters), "voter"))
+	result, text := "removed", fmt.Sprintf("%s was removed from the cluster, which now has %s", r.Id, english.Plural(int(r.Voters), "voter"))
 	if r.Already {
 		result, text = "no_member", r.Id+" is not a member; the members are "+strings.Join(r.Members, ", ")
 	}

@@ -1,10 +1,8 @@
 package ctl
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -38,7 +36,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"PartyInfo":    "device state since",
 	"CallName":     "link call",
 	"DeviceInfo": "switch id kind provisioned aliases service_from site default_route owner_clients further_routes dialled_as user_id service out_because owner signed_on agents " +
-		"dnd forwarding calls monitors monitored verified refused silent display_name",
+		"dnd forwarding calls monitors monitored verified refused silent display_name wrap_up",
 	"AgentInfo":    "agent group state pending reason",
 	"ForwardInfo":  "type on destination",
 	"SignOnInfo":   "by site ends",
@@ -66,44 +64,42 @@ var jsonKeys = map[protoreflect.Name]string{
 	"RestoredToken": "name action note",
 }
 
-// object is a JSON object whose members keep their order.
-type object []pair
-
-type pair struct {
-	key   string
-	value any
-}
-
-// MarshalJSON writes the members as they are: whoever wants them escaped for HTML
-// does that.
-func (o object) MarshalJSON() ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	b.WriteByte('{')
-	for i, m := range o {
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		fmt.Fprintf(&b, "%q:", m.key)
-		if err := e.Encode(m.value); err != nil {
-			return nil, err
-		}
-	}
-	b.WriteByte('}')
-	return b.Bytes(), nil
-}
-
 // objectOf is a message as it stands in JSON. nil is one without any value.
 func objectOf(of proto.Message) object { return objectOfMessage(of.ProtoReflect()) }
 
-func objectOfMessage(m protoreflect.Message) (o object) {
-	fields := m.Descriptor().Fields()
-	for key := range strings.FieldsSeq(jsonKeys[m.Descriptor().Name()]) {
-		if f := fields.ByName(protoreflect.Name(key)); f != nil {
-			o = append(o, pair{key, jsonValue(f, m.Get(f))})
+// column is a member of a message's JSON.
+type column struct {
+	key    string
+	field  protoreflect.FieldDescriptor
+	isTime bool
+}
+
+// layouts caches columnsOf, because a list can have 100,000 rows.
+var layouts sync.Map // protoreflect.MessageDescriptor → []column
+
+func columnsOf(m protoreflect.MessageDescriptor) (all []column) {
+	if known, ok := layouts.Load(m); ok {
+		return known.([]column)
+	}
+	for key := range strings.FieldsSeq(jsonKeys[m.Name()]) {
+		c := column{key: key, field: m.Fields().ByName(protoreflect.Name(key))}
+		if c.field == nil {
+			c.field, c.isTime = m.Fields().ByName(protoreflect.Name(key+"_ms")), true
+		}
+		all = append(all, c)
+	}
+	layouts.Store(m, all)
+	return all
+}
+
+func objectOfMessage(m protoreflect.Message) object {
+	columns := columnsOf(m.Descriptor())
+	o := make(object, len(columns))
+	for i, c := range columns {
+		if c.isTime {
+			o[i] = pair{c.key, when(m.Get(c.field).Int())}
 		} else {
-			o = append(o, pair{key, when(m.Get(fields.ByName(protoreflect.Name(key + "_ms"))).Int())})
+			o[i] = pair{c.key, jsonValue(c.field, m.Get(c.field))}
 		}
 	}
 	return o

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // linkctl is this test program as linkctl.
@@ -97,7 +97,7 @@ func TestCompletion(t *testing.T) {
 	for line, want := range completions {
 		words := strings.Split(line, " ")
 		got := complete(t, shell, script.out, words...)
-		for _, w := range strings.Fields(want) {
+		for w := range strings.FieldsSeq(want) {
 			found := false
 			for _, g := range got {
 				found = found || g == w
@@ -133,7 +133,7 @@ func TestCompletionInFish(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		for _, w := range strings.Fields(want) {
+		for w := range strings.FieldsSeq(want) {
 			if !slices.Contains(strings.Fields(string(out)), w) {
 				t.Errorf("%s: %s, want %s among them", line, out, w)
 			}

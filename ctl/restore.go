@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/ctl/internal/backupfile"
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -195,7 +196,7 @@ func (r *restoration) summary(s *screen) {
 		r.preview(s)
 	}
 	all := r.file.Header.Calls
-	s.linef("restored, with %d of %s", r.kept, plural(int(all), "call record"))
+	s.linef("restored, with %d of %s", r.kept, english.Plural(int(all), "call record"))
 	if r.kept < all {
 		s.linef("the oldest records are beyond limits.call_records or timers.call_retention")
 	}

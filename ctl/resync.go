@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -128,7 +129,7 @@ func (r *resyncRun) verdict() error {
 		unheard = append(unheard, v.Unheard...)
 	}
 	if unsynced > 0 {
-		return statusError{exitUnhealthy, plural(int(unsynced), "device") + " could not be reconciled"}
+		return statusError{exitUnhealthy, english.Plural(int(unsynced), "device") + " could not be reconciled"}
 	}
 	if len(unheard) > 0 {
 		return statusError{exitUnhealthy, "not reconciled, because the switch does not report on them: " + strings.Join(unheard, ", ")}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -32,7 +33,7 @@ func sites(ctx context.Context, c *cmd) error {
 			sitesTable(s, r.Sites)
 			if r.DnsWithoutSite > 0 {
 				s.linef("(%s and %s belong to no site: set site in a switch, dn_range or dn block to count them here)",
-					plural(int(r.DnsWithoutSite), "DN"), plural(int(r.CallsWithoutSite), "call"))
+					english.Plural(int(r.DnsWithoutSite), "DN"), english.Plural(int(r.CallsWithoutSite), "call"))
 			}
 			at.footnote(s)
 		},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -123,10 +124,9 @@ func fetchStatus(ctx context.Context, c *cmd) (*statusView, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Health == "" {
-		c.judgeOld(ctx, r)
+	if r.Verdict == nil {
+		return nil, fmt.Errorf("node %s sends no verdict: use the linkctl of its version", r.Applied.GetNode())
 	}
-	r.Verdict = verdictOf(r)
 	return &statusView{
 		StatusResponse: r, applied: appliedOf(r.Applied),
 		showCounters: c.Bool("counters"), withClients: c.Bool("clients"), namedClients: c.StringSlice("client"),
@@ -149,7 +149,7 @@ func (v *statusView) result() error {
 	case unattached != "":
 		return statusError{exitUnhealthy, unattached}
 	case v.health() != "ok":
-		return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), plural(len(v.Verdict.Problems), "problem"))}
+		return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), english.Plural(len(v.Verdict.Problems), "problem"))}
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (v *statusView) unattachedClients() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "these clients have no attached session: " + someOf(names, 5) + "; check their links, and their names in linkctl client list"
+	return "these clients have no attached session: " + english.SomeOf(names, 5) + "; check their links, and their names in linkctl client list"
 }
 
 // warnOfTrials is for the check of a cut-over, which an attached client passes although it can control no call.
@@ -179,6 +179,6 @@ func (v *statusView) warnOfTrials(c *cmd) {
 // warnOfUnseenClients names the clients that --clients does not check.
 func (v *statusView) warnOfUnseenClients(c *cmd) {
 	if names := v.Verdict.UnseenClients; v.withClients && len(names) > 0 {
-		fmt.Fprintf(c.std.Err, "linkctl: warning: these clients have not connected yet: %s; require one with --client NAME\n", clean(someOf(names, 5)))
+		fmt.Fprintf(c.std.Err, "linkctl: warning: these clients have not connected yet: %s; require one with --client NAME\n", clean(english.SomeOf(names, 5)))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // down makes the last member one that can't be asked, as the node that answers finds it.
@@ -119,8 +119,8 @@ func TestStatusIsWatchedThroughFailures(t *testing.T) {
 	if code != exitInterrupted || !strings.Contains(stderr.String(), "interrupted") {
 		t.Errorf("exit status %d, want 130; stderr %s", code, stderr.String())
 	}
-	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	for _, line := range lines {
+	lines := strings.SplitSeq(strings.TrimSpace(out.String()), "\n")
+	for line := range lines {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not one JSON document a line: %s", line)
 		}
@@ -132,23 +132,6 @@ func TestStatusIsWatchedThroughFailures(t *testing.T) {
 	t.Setenv("LINKCTL_ENDPOINTS", loopback.Address(t))
 	if code := Run(ctx, Std{strings.NewReader(""), &stderr, complaints}, []string{"linkctl", "status", "--watch", "1ms"}); code != exitInterrupted {
 		t.Errorf("exit status %d, want 130: it should go on while nobody answers", code)
-	}
-}
-
-// A node of version 0.3 sends no health.
-func TestStatusOfAnOldNode(t *testing.T) {
-	for want, change := range map[string]func(*fake){
-		"ok  ":        func(*fake) {},
-		"degraded  ":  func(f *fake) { f.status.Members[1].Error = "connection refused" },
-		"unhealthy  ": func(f *fake) { f.status.Switches[0].Status = "disabled" },
-		"no_leader  ": func(f *fake) { f.status.Leader = "" },
-	} {
-		f := newFake()
-		f.status.Health, f.links.Links = "", nil
-		change(f)
-		if r := run(t, []string{serve(t, f)}, "status"); !strings.HasPrefix(r.out, want) || (r.code == exitOK) != (want == "ok  ") {
-			t.Errorf("want %s: %+v", want, r)
-		}
 	}
 }
 
@@ -167,11 +150,18 @@ func TestStatusShowsAnUnfinishedUpgrade(t *testing.T) {
 }
 
 func TestLostSiteCountsAsOneProblem(t *testing.T) {
-	v := &statusView{StatusResponse: &apipb.StatusResponse{Health: "degraded", Findings: []*apipb.Finding{
-		{Name: "site_cut_off", Object: "east"}, {Name: "node_unreachable", LostSite: "east"}, {Name: "link_lost", LostSite: "east"},
-	}}}
-	v.Verdict = verdictOf(v.StatusResponse)
+	v := &statusView{StatusResponse: &apipb.StatusResponse{Health: "degraded", Verdict: &apipb.Verdict{Problems: []*apipb.Problem{{
+		Finding: &apipb.Finding{Name: "site_cut_off"}, Consequences: []*apipb.Finding{{Name: "node_unreachable"}, {Name: "link_lost"}},
+	}}}}}
 	if err := v.result(); err == nil || err.Error() != "degraded: 1 problem" {
 		t.Errorf("got %v, want one problem", err)
+	}
+}
+
+func TestStaleTrialSelectsItsFindingsWithoutAVerdict(t *testing.T) {
+	f := newFake()
+	f.status.Findings = []*apipb.Finding{{Name: "node_open", Text: "n1 is open"}, {Name: "trial_limited", Text: "pbx1 refuses monitors"}}
+	if r := run(t, []string{serve(t, f)}, "--stale", "trial"); !strings.Contains(r.out, "pbx1 refuses monitors") || strings.Contains(r.out, "n1 is open") {
+		t.Errorf("%+v", r)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/holdline/holdline/ctl/internal/english"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -25,7 +26,7 @@ func (v *statusView) text(s *screen) {
 	}
 }
 
-// sentence follows the first word. It is empty if an older node has sent none.
+// sentence follows the first word. It is empty if the node cannot tell what the cluster would survive.
 func (v *statusView) sentence() string { return or(v.Verdict.Cause, v.Survival.GetText()) }
 
 func showFindings(s *screen, v *apipb.Verdict) {
@@ -70,7 +71,7 @@ func (v *statusView) showTotals(s *screen) {
 		s.linef("edges %s", v.EdgeHealth)
 	}
 	if n := v.Verdict.RecentGaps; n > 0 {
-		s.linef("%s in the last 24 hours: see linkctl gaps", plural(int(n), "gap"))
+		s.linef("%s in the last 24 hours: see linkctl gaps", english.Plural(int(n), "gap"))
 	}
 	counts := fmt.Sprintf("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
 	if leaderless {

@@ -44,7 +44,8 @@ func listSwitches(ctx context.Context, c *cmd) error {
 
 func removeSwitch(ctx context.Context, c *cmd) error {
 	name := c.Args().First()
-	e, err := c.plan(ctx, func(export *hclwrite.Body) (string, error) {
+	withDNs := new(apipb.ExportRequest) // so that the node warns of routes to the switch
+	e, err := c.reviewExport(ctx, withDNs, func(export *hclwrite.Body) (string, error) {
 		sw, err := findSwitch(export, name)
 		if err != nil {
 			return "", err
@@ -58,6 +59,7 @@ func removeSwitch(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
+	c.warnOf(e)
 	if err := c.confirmEdit("switch remove", e, "Remove this switch with its links, DNs and call records?"); err != nil {
 		return err
 	}

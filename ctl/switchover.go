@@ -55,5 +55,5 @@ func startingStandby(err error) *apipb.StandbyStarting {
 			return standby
 		}
 	}
-	return oldStartingStandby(refusal.Message())
+	return nil
 }

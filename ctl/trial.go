@@ -51,7 +51,11 @@ func showEvidence(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	notes := verdictOf(r).Trials
+	// A local response has no verdict, and so no list of the trials' findings.
+	notes := slices.DeleteFunc(r.Findings, func(f *apipb.Finding) bool { return f.Name != "switch_on_trial" && f.Name != "trial_limited" })
+	if r.Verdict != nil {
+		notes = r.Verdict.Trials
+	}
 	standbys := slices.DeleteFunc(r.Links, func(l *apipb.LinkInfo) bool { return l.Standby != "hot" && l.Matched+l.Differed+l.Missing == 0 })
 	at := appliedOf(r.Applied)
 	requests := c.trialRequests(ctx)

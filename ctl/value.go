@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -14,11 +13,13 @@ import (
 type when int64
 
 // MarshalJSON gives RFC 3339 in UTC with milliseconds, or null.
-func (w when) MarshalJSON() ([]byte, error) {
+func (w when) MarshalJSON() ([]byte, error) { return w.appendJSON(nil), nil }
+
+func (w when) appendJSON(b []byte) []byte {
 	if w == 0 {
-		return []byte("null"), nil
+		return append(b, "null"...)
 	}
-	return json.Marshal(time.UnixMilli(int64(w)).UTC().Format("2006-01-02T15:04:05.000Z"))
+	return time.UnixMilli(int64(w)).UTC().AppendFormat(b, `"2006-01-02T15:04:05.000Z"`)
 }
 
 // local is the time as the operator's clock shows it.
@@ -55,13 +56,6 @@ func or(s, otherwise string) string {
 		return otherwise
 	}
 	return s
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 func yesNo(b bool) string {

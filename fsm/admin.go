@@ -47,12 +47,6 @@ func (s *State) ClientsChanged() uint64 { return dataOf(s).ClientsChanged }
 // certificates and addresses. The others only restrict it.
 func Identity(c *Client) (what string, of []string) { return admin.Identity(c) }
 
-// CheckClient returns the refusal that a command would get, or nil. It does not check the syntax of
-// addresses and numbers: a malformed one matches nothing.
-func CheckClient(s *State, c *fsmpb.PutClient) *Refusal {
-	return (*Refusal)(admin.CheckClient(dataOf(s), c).Err)
-}
-
 // CheckDevices returns the refusal that a command would get, or nil.
 func CheckDevices(s *State, c *fsmpb.PutDevices) *Refusal {
 	_, r := admin.CheckDevices(dataOf(s), c)

@@ -4,11 +4,11 @@ import (
 	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
-	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/streams"
+	"github.com/holdline/holdline/fsm/internal/calls/tracks"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"github.com/holdline/holdline/fsm/internal/streams"
-	"github.com/holdline/holdline/fsm/internal/tracks"
 )
 
 // Call finds a live call. Like Calls and CallsAfter, it omits the unmonitored ones.
@@ -70,13 +70,6 @@ func LeastStuckAfter(s *State, state fsmpb.ConnectionState) int64 {
 // the switch is asked about it; 0 means no limit.
 func StuckAfter(s *State, d *Device, state fsmpb.ConnectionState) int64 {
 	return callmodel.StuckAfter(dataOf(s), d, state)
-}
-
-// StuckAfter is StuckAfter(s, d, state).
-//
-//go:noinline
-func (s *State) StuckAfter(d *Device, state fsmpb.ConnectionState) int64 {
-	return StuckAfter(s, d, state)
 }
 
 // RelayedCall finds a call of a relayed switch by the clients' call ID.

@@ -3,7 +3,7 @@ package fsm
 import (
 	"iter"
 
-	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -35,12 +35,20 @@ func (s *State) Aliased(sw, prefix string) iter.Seq[*Device] {
 func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
 	return func(yield func(*Device) bool) {
 		for _, d := range dataOf(s).Devices.From(state.DeviceKey(afterSwitch, after) + state.Sep) {
-			if (sw == "" || d.Switch == sw) && !yield(d) {
+			switch {
+			case sw != "" && d.Switch > sw:
+				return
+			case (sw == "" || d.Switch == sw) && !yield(d):
 				return
 			}
 		}
 	}
 }
+
+// ProvisionedCount is the number of provisioned DNs of all switches.
+//
+//go:noinline
+func (s *State) ProvisionedCount() int { return dataOf(s).ProvisionedCount() }
 
 // Queues lists the ACD devices of all switches.
 func (s *State) Queues() []*Device { return dataOf(s).Queues() }
@@ -133,10 +141,6 @@ func (s *State) WantedMonitors(sw string) int { return dataOf(s).WantedMonitors(
 
 // Routable reports whether a device can take calls, as far as the cluster knows.
 func Routable(s *State, d *Device) bool { return requests.Routable(dataOf(s), d) }
-
-// DialledAs is the number by which a site calls a device: number, unless the device has another one
-// for that site.
-func DialledAs(d *Device, site, number string) string { return requests.DialledAs(d, site, number) }
 
 // StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it.
 func (s *State) StillVerified(d *Device) bool { return dataOf(s).StillVerified(d) }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 )
@@ -18,6 +19,9 @@ var ErrUnreadable = errors.New("malformed Raft log entry")
 // ReadEntry decodes the data of the log entry at index.
 func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
 	e, err := readEntry(data)
+	for i := 0; err == nil && i < len(e.Commands); i++ {
+		err = journal.CheckRecords(e.Commands[i].GetRestore())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read log entry %d: %w: %w", index, ErrUnreadable, err)
 	}

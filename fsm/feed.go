@@ -94,3 +94,22 @@ func (p Position) Compare(q Position) int { return state.Position(p).Compare(sta
 func (p Position) Before(q Position) bool { return p.Compare(q) < 0 }
 
 func (p Position) String() string { return state.Position(p).String() }
+
+// Heading has the fields by which a reader of the whole feed decides whether to decode a record.
+type Heading = state.Heading
+
+// The values of Heading.Kind.
+const (
+	OtherRecord       = state.OtherRecord
+	CallRecord        = state.CallRecord
+	UnmonitoredRecord = state.UnmonitoredRecord
+	AgentRecord       = state.AgentRecord
+	RelayedRecord     = state.RelayedRecord
+	ReplyRecord       = state.ReplyRecord
+)
+
+// Heading reads the record's heading, at a small fraction of the cost of Record.
+func (i FeedItem) Heading() Heading { return state.FeedItem(i).Heading() }
+
+// MayHave is false only if none of the record's values contains a text.
+func (i FeedItem) MayHave(text []byte) bool { return state.FeedItem(i).MayHave(text) }

@@ -3,12 +3,8 @@ package fsm
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
-	"github.com/holdline/holdline/fsm/internal/gaps"
-	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/links/gaps"
 )
-
-// LevelGapList is the feature level from which every switch lists its gaps.
-const LevelGapList = state.LevelGapList
 
 // GapOfFailover is the cause of a gap that began with a change of leader.
 const GapOfFailover = gaps.CauseFailover
@@ -16,7 +12,7 @@ const GapOfFailover = gaps.CauseFailover
 // ClientLostEvents is the name of the alarm for a loss that only one client has.
 const ClientLostEvents = admin.ClientLostEvents
 
-// Gaps returns the periods in which events of a switch may have been lost, oldest first. Below LevelGapList
+// Gaps returns the periods in which events of a switch may have been lost, oldest first. Below state.LevelGapList
 // they are the outages of its journal. They omit LocalGaps. The caller must not change them.
 func (s *State) Gaps(sw string) []*fsmpb.Outage {
 	if l, ok := dataOf(s).GapLists.Get(sw); ok {

@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
 	"github.com/holdline/holdline/fsm/internal/journal"
-	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -34,6 +34,13 @@ func (s *State) JournalAfter(sw string, n uint64) iter.Seq[*fsmpb.JournalEntry] 
 	return dataOf(s).JournalEntries.From(sw, n+1)
 }
 
+// JournalContaining yields the entries of a switch's journal whose encodings contain a text.
+//
+//go:noinline
+func (s *State) JournalContaining(sw string, text []byte) iter.Seq[*fsmpb.JournalEntry] {
+	return dataOf(s).JournalEntries.Containing(sw, text)
+}
+
 // EventOf decodes a journal entry.
 func EventOf(e *fsmpb.JournalEntry) *fsmpb.JournalEvent { return journal.EventOf(e) }
 
@@ -47,6 +54,17 @@ func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
 		c = journal.Ended(dataOf(s), sw, id)
 	}
 	return c, c != nil
+}
+
+// EncodedCallRecord is CallRecord without the decoding. The bytes must not be changed.
+//
+//go:noinline
+func (s *State) EncodedCallRecord(sw string, id uint64) ([]byte, bool) {
+	if c := dataOf(s).LiveRecord(id); c != nil && c.Switch == sw {
+		return state.AppendEncoded(nil, c), true
+	}
+	c := dataOf(s).EndedCall(sw, id)
+	return c.GetRecord(), c != nil
 }
 
 // CallRecords yields the records of the live calls of all switches that have a journal, by ID.
@@ -69,6 +87,24 @@ func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
 	return journal.RecordOf(c), true
 }
 
+// EncodedEndedCall is EndedCall without the decoding. The bytes must not be changed.
+//
+//go:noinline
+func (s *State) EncodedEndedCall(sw string, n uint64) ([]byte, bool) {
+	c, ok := dataOf(s).EndedCalls.Get(sw, n)
+	return c.GetRecord(), ok
+}
+
+// EndedCallsContaining yields a switch's ended calls whose encodings contain a text.
+//
+//go:noinline
+func (s *State) EndedCallsContaining(sw string, text []byte) iter.Seq[*fsmpb.EndedCall] {
+	return dataOf(s).EndedCalls.Containing(sw, text)
+}
+
+// RecordOf decodes an ended call.
+func RecordOf(c *fsmpb.EndedCall) *fsmpb.CallRecord { return journal.RecordOf(c) }
+
 // HasEndedCall reports whether the n-th call that has ended in a switch's journal is kept.
 func (s *State) HasEndedCall(sw string, n uint64) bool {
 	return dataOf(s).EndedCalls.At(sw, n) != nil
@@ -76,7 +112,7 @@ func (s *State) HasEndedCall(sw string, n uint64) bool {
 
 // JournalAgents returns the agents at a device, which may be nil, as applications see them.
 func (s *State) JournalAgents(d *Device) []*fsmpb.Agent {
-	if s.Level() < LevelJournalAgents {
+	if s.Level() < state.LevelJournalAgents {
 		return d.GetAgents()
 	}
 	return d.GetJournalAgents()
@@ -95,6 +131,11 @@ func Delivered(w *fsmpb.Webhook) uint64 { return journal.Delivered(w) }
 func (s *State) KeyedOutcome(client, key string) (*fsmpb.KeyedOutcome, bool) {
 	o := dataOf(s).KeyedOutcome(client, key)
 	return o, o != nil
+}
+
+// KeyedOutcomeOf finds the outcome that an intent will settle, if it is a keyed request's.
+func (s *State) KeyedOutcomeOf(i *Intent) (*fsmpb.KeyedOutcome, bool) {
+	return dataOf(s).KeyedOutcomes.Get(i.Keyed)
 }
 
 // Retryable reports whether a keyed request certainly did nothing, so that a later attempt runs.

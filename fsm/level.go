@@ -11,55 +11,25 @@ import (
 // MaxLevel is the highest feature level that this build understands.
 const MaxLevel = state.MaxLevel
 
-// The feature levels that callers need to know. A behaviour is off until the cluster reaches its level.
+// OldestLevel is the lowest feature level at which this build serves: that of the last release. Below it a
+// node only replays its Raft log, votes, serves the operator API and raises the level. Code that serves
+// links or clients therefore need not compare the level with any up to this one.
+const OldestLevel = 18
+
+// The feature levels that callers need to know. A behaviour is off until the cluster reaches its level. Those
+// up to OldestLevel only stamp Raft log entries, or are compared with the level at which a cluster was formed.
 const (
-	LevelMembers      = state.LevelMembers      // draining nodes
-	LevelOperators    = state.LevelOperators    // tokens, named clients, plans, alarms and the audit log
-	LevelSites        = state.LevelSites        // sign-on, partitioned sites and islands
-	LevelCisco        = state.LevelCisco        // call variables, and monitors on a whole switch
-	LevelGaps         = state.LevelGaps         // a gap before an epoch's first fact is reported to clients
-	LevelHolders      = state.LevelHolders      // a connection that has just taken up a session is probed too
-	LevelClock        = state.LevelClock        // log time catches up with the wall clock after an outage
-	LevelInheritance  = state.LevelInheritance  // a hot standby keeps monitors and call IDs with one fact
-	LevelConfirmed    = state.LevelConfirmed    // a returning client resumes from the position that it confirmed
-	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
-	LevelOfferedCalls = state.LevelOfferedCalls // a routing dialogue is suspended while its call rings at an agent
-	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
-	LevelTokenRenewal = state.LevelTokenRenewal // a token can be renewed
-	LevelDisplayNames = state.LevelDisplayNames // a device can have a display name
-	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
+	LevelMembers   = state.LevelMembers   // draining nodes
+	LevelOperators = state.LevelOperators // tokens, named clients, plans, alarms and the audit log
 
 	LevelRecentEvents = state.LevelRecentEvents // a client without probes receives a report if its node was lost soon after an event
+	LevelQueueWrapUp  = state.LevelQueueWrapUp  // a queue can have a wrap-up time
 
-	LevelStoppedLinks   = state.LevelStoppedLinks   // an active link that omits events is left within seconds, or its loss is reported
-	LevelEventlessLinks = state.LevelEventlessLinks // a link is marked if it sends no events while another does
-	LevelNotes          = state.LevelNotes          // a link driver can replicate notes
-	LevelUserViews      = state.LevelUserViews      // the BroadWorks driver replicates each user's calls and event order
-	LevelRevisions      = state.LevelRevisions      // the Asterisk driver notes when the switch's lists have corrected its channels
+	LevelLongTexts    = state.LevelLongTexts    // every node reads XML texts of over 16 KiB
+	LevelStoppedLinks = state.LevelStoppedLinks // an active link that omits events is left within seconds, or its loss is reported
 
-	LevelFollowedCalls = state.LevelFollowedCalls // a softswitch's driver begins and ends its calls
-	LevelFreeSWITCH    = state.LevelFreeSWITCH    // a switch can have the protocol freeswitch
-	LevelOneReplayRule = state.LevelOneReplayRule // a CSTA client resumes from its confirmed position even if its node was lost
-
-	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
-	LevelHeldLanes         = state.LevelHeldLanes         // a webhook's failed calls wait outside its window
-	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
-	LevelExtendedSignOns   = state.LevelExtendedSignOns   // an IVR's channel can have heartbeats
-	LevelClientGroups      = state.LevelClientGroups      // clients have groups
-	LevelFailoverHistory   = state.LevelFailoverHistory   // the alarm history records failovers
-	LevelDelegation        = state.LevelDelegation        // clients can create short-lived tokens
-	LevelListenerURLs      = state.LevelListenerURLs      // subscriptions have the URLs of application listeners
-	LevelCallIDRanges      = state.LevelCallIDRanges      // applications' call IDs start from the time of forming or of a recovery
-	LevelEdges             = state.LevelEdges             // a node can be an edge
-	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
-	LevelWallTime          = state.LevelWallTime          // entries carry wall time, and facts their time of receipt
-	LevelVisits            = state.LevelVisits            // call records list their visits to queues
-	LevelJournalAgents     = state.LevelJournalAgents     // applications' agents have queues and a time
-	LevelTrunkJoins        = state.LevelTrunkJoins        // the drivers of separate servers report the legs of external parties
-	LevelTrials            = state.LevelTrials            // a switch can be on trial
-	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
-	LevelReachableSignOns  = state.LevelReachableSignOns  // the leader reports the sites that have working links
-	LevelOwnSubscriptions  = state.LevelOwnSubscriptions  // each node can have its own BroadWorks subscriptions, as a hot standby
+	LevelEdges    = state.LevelEdges    // a node can be an edge
+	LevelWallTime = state.LevelWallTime // entries carry wall time, and facts their time of receipt
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -92,6 +62,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	case *fsmpb.Command_RenewToken:
 		return state.LevelTokenRenewal
 	case *fsmpb.Command_PutDevices:
+		if slices.ContainsFunc(k.PutDevices.GetDevices(), func(d *fsmpb.DeviceSetup) bool { return d.GetWrapUpMs() != 0 }) {
+			return state.LevelQueueWrapUp
+		}
 		if slices.ContainsFunc(k.PutDevices.GetDevices(), func(d *fsmpb.DeviceSetup) bool { return d.GetDisplayName() != "" }) {
 			return state.LevelDisplayNames
 		}
@@ -111,6 +84,9 @@ func Needs(c *fsmpb.Command) uint32 {
 		}
 		return state.LevelJournal
 	case *fsmpb.Command_KeyedRequest:
+		if r := k.KeyedRequest.GetRequest(); r.GetSecret() || r.GetAudited() {
+			return state.LevelKeyedSecrets
+		}
 		return state.LevelKeyedRequests
 	case *fsmpb.Command_Erase:
 		return state.LevelRetention
@@ -207,23 +183,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	return state.BaseLevel
 }
 
-// OmitUnsupported removes from a fact what drivers report at every feature level, and a level lacks.
+// OmitUnsupported removes from a fact what drivers always report, and a level from OldestLevel on lacks.
 func OmitUnsupported(f *fsmpb.Fact, level uint32) {
-	if level < state.LevelSilenceIsNoLag {
-		f.SilentMs = 0
-	}
-	if e := f.GetCall(); e != nil && level < state.LevelVisits {
-		e.QueueExit = fsmpb.QueueExit_EXIT_UNSPECIFIED
-	}
-	if level >= state.LevelJournalAgents {
-		return
-	}
-	if s := f.GetDeviceSnapshot(); s != nil {
-		s.Queues = nil
-	}
-	if e := f.GetAgent(); e.GetQueues() != nil {
-		if e.Queues = nil; e.Type == fsmpb.EventType_EVENT_UNKNOWN {
-			f.Body = nil
-		}
+	if o := f.GetOutcome(); o != nil && level < state.LevelRefusalReasons {
+		o.Reason = ""
 	}
 }

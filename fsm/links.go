@@ -72,9 +72,6 @@ func (s *State) Notes(sw string) iter.Seq[*fsmpb.Note] {
 // The numbers wrap from 2147483647 to 1.
 func Ahead(a, b uint32) int { return links.Ahead(a, b) }
 
-// DefaultLinger is the default of a switch's option "linger", in ms.
-const DefaultLinger = links.DefaultLinger
-
 // LingerForever keeps the calls until a link returns.
 const LingerForever = links.LingerForever
 

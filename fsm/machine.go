@@ -47,14 +47,9 @@ func (r *Refusal) Gap() bool { return r.Category == FactGap || r.Value == "inval
 // Result.ID is the log index of the probe.
 func (r *Refusal) Held() bool { return r.Value == state.SessionHeld }
 
-// Categories of the refusal of a fact.
-const (
-	// FactGap means that the fact skipped an ordinal. Result.ID is the last one applied: propose
-	// again from the next.
-	FactGap = state.OrdinalSkipped
-	// FactStale means that the fact's epoch has ended.
-	FactStale = state.FactStale
-)
+// FactGap is the category of a fact that has skipped an ordinal. Result.ID is the last one applied: propose
+// again from the next.
+const FactGap = state.OrdinalSkipped
 
 // Apply applies the data of the log entry at index and returns one Result per command. After an
 // error the node must exit: the entry is unreadable or needs a newer release.
@@ -66,8 +61,8 @@ func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 	return m.ApplyEntry(index, term, e)
 }
 
-// ApplyEntry is Apply for a decoded entry. The state keeps parts of it, so it must not be changed
-// afterwards.
+// ApplyEntry is Apply for a decoded entry. The machine takes it over: it keeps some parts and changes
+// a Restore, so the caller must not change the entry or apply it again.
 func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, error) {
 	results := make([]Result, 0, len(e.Commands))
 	err := machineOf(m).Apply(index, term, e, func(r state.Result) {

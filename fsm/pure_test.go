@@ -25,22 +25,25 @@ var pure = []string{
 	"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/proto",
 }
 
+// descriptors also ranges over a message in a random order, so only the package that reads schemas may import it.
+const descriptors = "google.golang.org/protobuf/reflect/protoreflect"
+
 const module = "github.com/holdline/holdline/fsm"
 
-// layers lists the packages under internal with the layers that each may import, lowest first.
-var layers = []struct{ name, imports string }{
+// layers lists the packages under internal, lowest first, each with the names of the layers that it may import.
+var layers = []struct{ dir, imports string }{
 	{"state", ""},
-	{"callmodel", "state"},
-	{"streams", "state callmodel"},
-	{"identity", ""},
-	{"tracks", "state callmodel streams identity"},
-	{"signon", "state callmodel"},
-	{"requests", "state callmodel streams"},
-	{"clientleg", "state"},
-	{"sessions", "state callmodel streams signon requests clientleg"},
+	{"canonical", ""},
+	{"calls/callmodel", "state"},
+	{"calls/streams", "state callmodel"},
+	{"calls/identity", ""},
+	{"calls/tracks", "state callmodel streams identity"},
+	{"clients/signon", "state callmodel"},
+	{"clients/requests", "state callmodel streams"},
+	{"clients/sessions", "state callmodel streams signon requests"},
 	{"links", "state callmodel streams requests sessions"},
-	{"gaps", "state callmodel links"},
-	{"journal", "state callmodel gaps"},
+	{"links/gaps", "state callmodel links"},
+	{"journal", "state canonical callmodel gaps"},
 	{"sites", "state callmodel journal streams signon requests sessions links"},
 	{"admin", "state callmodel streams signon requests sessions sites"},
 	{"machine", "state callmodel journal streams tracks signon requests sessions links gaps sites admin"},
@@ -72,8 +75,11 @@ func checkPackage(t *testing.T, dir string, lower []string) {
 	for _, f := range parse(t, files, dir) {
 		for _, i := range f.Imports {
 			path, _ := strconv.Unquote(i.Path.Value)
+			if path == descriptors && filepath.Base(dir) == "canonical" {
+				continue
+			}
 			layer, internal := strings.CutPrefix(path, module+"/internal/")
-			if !slices.Contains(pure, path) && !(internal && slices.Contains(lower, layer)) {
+			if !slices.Contains(pure, path) && !(internal && slices.Contains(lower, filepath.Base(layer))) {
 				t.Errorf("%s imports %s", files.Position(i.Pos()), path)
 			}
 		}
@@ -92,11 +98,11 @@ func TestLayersArePureAndImportDownwards(t *testing.T) {
 		imports := strings.Fields(l.imports)
 		for _, i := range imports {
 			if !slices.Contains(lower, i) {
-				t.Errorf("layer %s may import %s, which is not below it", l.name, i)
+				t.Errorf("layer %s may import %s, which is not below it", l.dir, i)
 			}
 		}
-		checkPackage(t, filepath.Join("internal", l.name), imports)
-		lower = append(lower, l.name)
+		checkPackage(t, filepath.Join("internal", l.dir), imports)
+		lower = append(lower, filepath.Base(l.dir))
 	}
 	checkPackage(t, ".", lower)
 

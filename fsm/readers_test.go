@@ -9,6 +9,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/admin"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
 // digest hashes what the readers return.
@@ -39,7 +42,7 @@ func readAll(s *fsm.State) uint64 {
 	d.add(s.Index(), s.Term(), s.TimeMS(), s.ClusterID(), s.Seeding(), s.Level(), s.Formed(), s.Generation(), s.Counters(), s.Settings())
 	d.add(s.CallCount(), s.MonitorCount(), s.UnverifiedCount(), s.ClientsChanged(), s.Asked(), s.Sited(), s.Island(), fsm.CheckSettings(s.Settings()))
 	d.add(s.Hash())
-	d.add(s.NextDeadline())
+	d.add(fsm.NextDeadline(s))
 	addAll(d, slices.Values(fsm.Due(s, s.TimeMS()+60_000)))
 	addAll(d, s.Switches(), func(sw *fsm.Switch) { readSwitch(d, s, sw) })
 	addAll(d, s.DevicesAfter("", "", ""), func(x *fsm.Device) { readDevice(d, s, x) })
@@ -63,7 +66,10 @@ func readAll(s *fsm.State) uint64 {
 	addAll(d, s.Intents(), func(i *fsm.Intent) { d.add(s.Intent(i.Id)) })
 	addAll(d, s.Routes(), func(r *fsm.Route) { d.add(s.Route(r.Id)) })
 	addAll(d, s.Tokens(), func(t *fsm.Token) { d.add(s.Token(t.Name)); d.add(s.TokenOf(t.Hash)) })
-	addAll(d, s.Clients(), func(c *fsm.Client) { d.add(s.Client(c.Name)); d.add(fsm.CheckClient(s, &fsmpb.PutClient{Client: c})) })
+	addAll(d, s.Clients(), func(c *fsm.Client) {
+		d.add(s.Client(c.Name))
+		d.add((*fsm.Refusal)(admin.CheckClient(fsmtest.DataOf(s), &fsmpb.PutClient{Client: c}).Err))
+	})
 	addAll(d, s.Nodes(), func(n *fsm.Node) {
 		d.add(s.Node(n.Id))
 		d.add(fsm.IslandIndex(s, n.Id, s.TimeMS()), s.Home(n.Id, n.IslandTakenIn), s.CutOff(s.SiteOfNode(n.Id)))
@@ -96,11 +102,11 @@ func readSwitch(d digest, s *fsm.State, sw *fsm.Switch) {
 }
 
 func readDevice(d digest, s *fsm.State, x *fsm.Device) {
-	d.add(s.Wanted(x), s.Reported(x), s.SiteOf(x), fsm.Routable(s, x), fsm.DialledAs(x, "east", x.Id))
+	d.add(s.Wanted(x), s.Reported(x), s.SiteOf(x), fsm.Routable(s, x), requests.DialledAs(x, "east", x.Id))
 	d.add(fsm.Awaited(s, x), fsm.Waiting(s, x), fsm.AwaitsNames(s, x.Switch, x.Id), fsm.Meant(s, x.Switch, x.Id, fsmpb.ConnectionState_HOLD))
 	d.add(fsm.CheckDevices(s, &fsmpb.PutDevices{Switch: x.Switch, Devices: []*fsmpb.DeviceSetup{fsm.SetupOf(x)}}))
 	for st := range fsmpb.ConnectionState(8) {
-		d.add(s.StuckAfter(x, st))
+		d.add(fsm.StuckAfter(s, x, st))
 	}
 	for _, a := range x.Agents {
 		d.add(s.AgentAt(x.Switch, a.AgentId))

@@ -8,14 +8,6 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// The feature levels of backups, coverage and archives.
-const (
-	LevelRestore     = state.LevelRestore     // a backup can be restored
-	LevelRecordLimit = state.LevelRecordLimit // the number of kept call records is a setting
-	LevelOwnBacklogs = state.LevelOwnBacklogs // subscriptions have event filters
-	LevelArchives    = state.LevelArchives    // a journal keeps a backlog for an archive
-)
-
 // DefaultCallRecords applies while Settings.CallRecords is 0.
 const DefaultCallRecords = state.DefaultCallRecords
 

@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/requests"
-	"github.com/holdline/holdline/fsm/internal/sessions"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -53,6 +53,13 @@ func (s *State) Monitor(xref uint64) (*Monitor, bool) { return dataOf(s).Monitor
 
 // Monitors yields the clients' monitors by cross-reference ID.
 func (s *State) Monitors() iter.Seq[*Monitor] { return dataOf(s).Monitors.Values() }
+
+// MonitorsAfter is Monitors, starting after a cross-reference ID.
+//
+//go:noinline
+func (s *State) MonitorsAfter(xref uint64) iter.Seq[*Monitor] {
+	return state.Values(dataOf(s).Monitors.From(xref + 1))
+}
 
 // MonitorCount is the number of the clients' monitors.
 //

@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/clients/signon"
 	"github.com/holdline/holdline/fsm/internal/sites"
 )
 

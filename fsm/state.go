@@ -21,7 +21,6 @@ type (
 	Route             = fsmpb.Route
 	RouteRegistration = fsmpb.RouteRegistration
 	Tombstone         = fsmpb.Tombstone
-	Heard             = fsmpb.Heard
 	Token             = fsmpb.Token
 	Action            = fsmpb.Action
 	Client            = fsmpb.Client
@@ -118,9 +117,6 @@ func (s *State) WriteSnapshot(w io.Writer) error {
 
 // NextDeadline returns the earliest deadline.
 func NextDeadline(s *State) (next *fsmpb.Deadline, ok bool) { return state.NextDeadline(dataOf(s)) }
-
-// NextDeadline is NextDeadline(s).
-func (s *State) NextDeadline() (*fsmpb.Deadline, bool) { return NextDeadline(s) }
 
 // Due lists as many of the deadlines that have passed at a log time as one entry should expire:
 // first those of routes and requests, then the others, each by time.

@@ -1,7 +1,5 @@
-// Package linkd has the entry points of the linkd command: running a node, recovering a cluster,
-// writing configuration files and probing switches. docs/architecture.md describes the packages
-// below it.
+// Package linkd has no code. Its folders hold the parts of the linkd command, and its tests check
+// the rules of the whole tree. docs/architecture.md describes the folders and their order.
 //
-// It never does that work itself. To see how a node is assembled, start at
-// internal/daemon/parts.go.
+// To see how a node is assembled, start at daemon/parts.go.
 package linkd

@@ -14,12 +14,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/cluster/node"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/logbook"
-	"github.com/holdline/holdline/linkd/node"
-	"github.com/holdline/holdline/linkd/operator"
-	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/internal/finding"
+	"github.com/holdline/holdline/linkd/operator/logbook"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
@@ -110,9 +110,6 @@ func resolve(page, target string) (file, anchor string) {
 	return filepath.ToSlash(filepath.Join(filepath.Dir(page), target)), anchor
 }
 
-// isPointer reports whether a page only keeps a path that a released program names.
-func isPointer(text string) bool { return strings.HasPrefix(text, "# Moved\n") }
-
 // Links between pages lead somewhere, down to the heading.
 func TestLinksLeadSomewhere(t *testing.T) {
 	all := pages(t)
@@ -125,29 +122,11 @@ func TestLinksLeadSomewhere(t *testing.T) {
 				t.Errorf("%s: %s: there is no %s", page, target, file)
 			} else if anchor != "" && !slices.Contains(anchors(all[file]), anchor) {
 				t.Errorf("%s: %s: there is no such heading", page, target)
-			} else if isPointer(all[file]) {
-				t.Errorf("%s: %s: that page has moved", page, target)
 			}
 		}
 	}
 	if checked < 30 {
 		t.Errorf("checked %d links only", checked)
-	}
-}
-
-// A pointer has one link, to a page with content.
-func TestPointersLeadToRealPages(t *testing.T) {
-	all := pages(t)
-	for page, text := range all {
-		if !isPointer(text) {
-			continue
-		}
-		targets := linksOf(text)
-		if len(targets) != 1 {
-			t.Errorf("%s has the links %q, want one", page, targets)
-		} else if file, _ := resolve(page, targets[0]); all[file] == "" || isPointer(all[file]) {
-			t.Errorf("%s points to %s, which is no page with content", page, file)
-		}
 	}
 }
 
@@ -176,7 +155,7 @@ func TestIndexIsComplete(t *testing.T) {
 		if strings.HasPrefix(page, "docs/contributing/") {
 			index, target = "CONTRIBUTING.md", page
 		}
-		if strings.HasPrefix(page, "docs/") && page != index && !isPointer(all[page]) && !strings.Contains(all[index], "]("+target+")") {
+		if strings.HasPrefix(page, "docs/") && page != index && !strings.Contains(all[index], "]("+target+")") {
 			t.Errorf("%s has no link to %s", index, page)
 		}
 	}
@@ -199,8 +178,6 @@ func TestNamedPagesExist(t *testing.T) {
 				checked++
 				if _, ok := all[page]; !ok {
 					t.Errorf("%s names %s, which does not exist", name, page)
-				} else if isPointer(all[page]) {
-					t.Errorf("%s names %s, which has moved", name, page)
 				}
 			}
 			return err
@@ -211,56 +188,6 @@ func TestNamedPagesExist(t *testing.T) {
 	}
 	if checked < 20 {
 		t.Errorf("checked only %d paths", checked)
-	}
-}
-
-// Releases since 0.11 name these pages in messages, generated files and units. Each page keeps the
-// subjects for which it is named, or points to a page that has them.
-func TestReleasedPathsKeepTheirSubjects(t *testing.T) {
-	all := pages(t)
-	for name, subjects := range map[string][]string{
-		"getting-started/install": {"apt-get install"},
-		"guides/ansible":          {"holdline.yml"},
-		"guides/applications":     {"/v1/events"},
-		"guides/archive":          {"holdline-archive"},
-		"guides/asterisk":         {"manager.conf"},
-		"guides/backup-restore":   {"linkd recover"},
-		"guides/broadworks":       {"## Configure BroadWorks"},
-		"guides/changes":          {"linkctl apply", "[add nodes]", "[replace a host]"},
-		"guides/edges":            {"--edges", "--haproxy"},
-		"guides/freeswitch":       {"listen-ip", "apply-inbound-acl", "## Stalled clients"},
-		"guides/islands":          {"rejoins"},
-		"guides/ivr":              {"/active"},
-		"guides/linkctl":          {"linkctl status"},
-		"guides/monitoring":       {"## Alarms", "alerts.yml"},
-		"guides/operations":       {"systemd", "## Add and remove nodes", "certificates"},
-		"guides/power-cut":        {"linkd recover", "power cut"},
-		"guides/redundant-pbx":    {"separate_servers"},
-		"guides/relay":            {"relay = true"},
-		"guides/security":         {"## Certificates", "## Add a secret"},
-		"guides/switch-login":     {"--login-file", "--profile"},
-		"guides/trial":            {"linkctl trial end"},
-		"guides/troubleshooting":  {"## A node is excluded"},
-		"guides/tserver":          {"edge", "HAProxy"},
-		"guides/upgrade":          {"HOLDLINE_HOLD_LEVEL"},
-		"reference/broadworks":    {"## Failover"},
-		"reference/cli-json":      {"--json"},
-		"reference/compatibility": {"## CSTA services"},
-		"reference/configuration": {"feed_records"},
-		"reference/guarantees":    {"## Gaps"},
-		"reference/links":         {"## Standby"},
-	} {
-		page := "docs/" + name + ".md"
-		text := all[page]
-		if targets := linksOf(text); isPointer(text) && len(targets) > 0 {
-			file, _ := resolve(page, targets[0])
-			text = all[file]
-		}
-		for _, subject := range subjects {
-			if !strings.Contains(text, subject) {
-				t.Errorf("%s is missing or lacks %q, for which a released program names it", page, subject)
-			}
-		}
 	}
 }
 
@@ -322,7 +249,21 @@ func TestMetricsAreReal(t *testing.T) {
 	}
 	name := regexp.MustCompile(`(?:counter|vec|desc|verdictDesc|Name:)[ (]*"([a-z_]+)"`)
 	real := map[string]bool{"cisco_client_": true} // one row says that they are those of csta_client_
-	for file, prefix := range map[string]string{"clients/metrics.go": "csta_client_", "clients/overload.go": "", "links/metrics.go": "link_", "links/gauges.go": "link_", "failover/trace.go": "failover_", "store/store.go": "store_", "operator/gauges.go": "", "internal/daemon/verdict.go": "", "ivr/server.go": "ivr_", "internal/apps/appserver/server.go": "app_", "internal/apps/report/metrics.go": "queue_", "internal/apps/webhook/webhooks.go": "webhook_", "registrar/metrics.go": "sip_"} {
+	for file, prefix := range map[string]string{
+		"apps/appserver/server.go":     "app_",
+		"apps/report/metrics.go":       "queue_",
+		"apps/webhook/webhooks.go":     "webhook_",
+		"clients/ivr/server.go":        "ivr_",
+		"clients/metrics.go":           "csta_client_",
+		"clients/overload.go":          "",
+		"clients/registrar/metrics.go": "sip_",
+		"cluster/failover/trace.go":    "failover_",
+		"cluster/store/store.go":       "store_",
+		"daemon/verdict.go":            "",
+		"links/gauges.go":              "link_",
+		"links/metrics.go":             "link_",
+		"operator/gauges.go":           "",
+	} {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -339,7 +280,7 @@ func TestMetricsAreReal(t *testing.T) {
 			t.Errorf("docs/reference/metrics.md doesn't list holdline_%s", m)
 		}
 	}
-	series, err := os.ReadFile("health/raft.go")
+	series, err := os.ReadFile("daemon/healthz/raft.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -357,12 +298,12 @@ func TestMetricsAreReal(t *testing.T) {
 		"raftnet_": reflect.TypeFor[raftnet.Stats](), "proposer_": reflect.TypeFor[proposer.Stats](), "crash_": reflect.TypeFor[crash.Stats](),
 		"state_": reflect.TypeFor[node.StateStats](), "log_": reflect.TypeFor[logbook.Stats](),
 	} {
-		for i := range s.NumField() {
-			if s.Field(i).Tag.Get("help") == "" {
-				t.Errorf("%s.%s has no tag help: it isn't shown in the metrics", s, s.Field(i).Name)
+		for field := range s.Fields() {
+			if field.Tag.Get("help") == "" {
+				t.Errorf("%s.%s has no tag help: it isn't shown in the metrics", s, field.Name)
 			}
-			name := prefix + strings.ToLower(upper.ReplaceAllString(s.Field(i).Name, "${1}_${2}"))
-			if s.Field(i).Type.Kind() == reflect.Uint64 {
+			name := prefix + strings.ToLower(upper.ReplaceAllString(field.Name, "${1}_${2}"))
+			if field.Type.Kind() == reflect.Uint64 {
 				name += "_total"
 			}
 			stats[name] = true
@@ -381,7 +322,10 @@ func TestAlarmsAreReal(t *testing.T) {
 	_, section, _ := strings.Cut(page, "\n## Alarms\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	table := tables(section, "alarm")[0]
-	kinds := operator.Kinds()
+	var kinds []string
+	for _, k := range finding.Kinds() {
+		kinds = append(kinds, k.Name)
+	}
 	for _, row := range table {
 		for name := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
 			if !slices.Contains(kinds, name) {

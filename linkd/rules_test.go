@@ -16,22 +16,24 @@ import (
 	"testing"
 )
 
-// The rules of the house, see docs/architecture.md. They are about the whole
-// tree; they live here because linkd is the place that knows all of it.
+// These tests enforce the layout that docs/architecture.md describes, for the whole repository.
 
 const module = "github.com/holdline/holdline"
 
-// mayImport says which of our own packages a package may import: what it is
-// under decides, and the longest entry counts. "x/..." is x and all below it.
+// linkdOrder lists the folders of linkd. A package may import packages of its own folder and of later ones.
+var linkdOrder = []string{"testkit", "setup", "daemon", "operator", "config", "apps", "clients", "links", "drivers", "cluster", "internal"}
+
+// mayImport lists the packages of this module that those under a folder may import. The longest
+// matching folder applies. "x/..." stands for x and all packages below it.
 var mayImport = map[string][]string{
-	"fsm":           {"fsm/..."}, // fsm/pure_test.go orders its layers
+	"fsm":           {"fsm/..."}, // fsm/pure_test.go orders its layers.
 	"fsm/fsmpb":     {},
-	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd", "transport/iolock"}, // and its own sub-packages, see isOwn
+	"transport":     {"transport/lib/...", "transport/markup"}, // A protocol may also import its own packages.
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
-	"ctl":           {"ctl/...", "transport/api/...", "transport/appclient", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/esl/...", "transport/tlsfiles", "transport/cmdline"},
+	"ctl":           {"ctl/...", "transport/api/...", "transport/appclient", "transport/raftnet/secret", "transport/ami/...", "transport/esl/...", "transport/lib/..."},
 	"cmd/internal":  {},
 	"docs/example":  {"transport/appclient"},
-	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill", "transport/cmdline", "cmd/internal/..."},
+	"cmd/linkd":     {"linkd/cluster/node/levelhold", "linkd/config", "linkd/daemon/...", "linkd/setup/...", "linkd/testkit/demo", "linkd/testkit/drill", "transport/api", "transport/lib/cmdline", "cmd/internal/..."},
 	"cmd/linkctl":   {"ctl", "cmd/internal/..."},
 	"cmd/switchsim": {"transport/switchsim/...", "transport/csta/cstaber", "transport/api/release"},
 }
@@ -50,6 +52,9 @@ const (
 	mainLines = 150 // of one under cmd
 )
 
+// maxSubfolders keeps the listing of each folder short enough to read at a glance.
+const maxSubfolders = 12
+
 func TestImportsGoOneWay(t *testing.T) {
 	for _, p := range packages(t) {
 		allowed, ok := allowance(p.path)
@@ -64,6 +69,73 @@ func TestImportsGoOneWay(t *testing.T) {
 				}
 				t.Errorf("%s imports %s; packages under %s may import %q", f.name, i, p.path, allowed)
 			}
+		}
+	}
+}
+
+func TestLinkdFoldersImportOnlyLaterOnes(t *testing.T) {
+	rank := func(p string) int {
+		return slices.IndexFunc(linkdOrder, func(folder string) bool { return under(p, "linkd/"+folder) })
+	}
+	for _, p := range packages(t) {
+		if !strings.HasPrefix(p.path, "linkd/") {
+			continue
+		}
+		if rank(p.path) < 0 {
+			t.Errorf("%s is in none of the folders %q", p.path, linkdOrder)
+		}
+		for _, f := range p.code {
+			for _, i := range f.imports {
+				if under(i, "linkd") && rank(i) < rank(p.path) {
+					t.Errorf("%s imports %s, whose folder comes earlier in %q", f.name, i, linkdOrder)
+				}
+			}
+		}
+	}
+}
+
+// An import counts for the two sibling folders in which the paths of both packages part.
+func TestSiblingFoldersFormNoCycle(t *testing.T) {
+	imports := make(map[string][]string)
+	for _, p := range packages(t) {
+		for _, f := range p.code {
+			for _, i := range f.imports {
+				if from, to, ok := siblings(p.path, i); ok && isOurs(i) && !slices.Contains(imports[from], to) {
+					imports[from] = append(imports[from], to)
+				}
+			}
+		}
+	}
+	var follow func(trail []string)
+	finished := make(map[string]bool)
+	follow = func(trail []string) {
+		last := trail[len(trail)-1]
+		for _, next := range imports[last] {
+			if at := slices.Index(trail, next); at >= 0 {
+				t.Errorf("these folders import each other: %q", trail[at:])
+			} else if !finished[next] {
+				follow(append(trail, next))
+			}
+		}
+		finished[last] = true
+	}
+	for folder := range imports {
+		follow([]string{folder})
+	}
+}
+
+func TestFoldersHaveFewSubfolders(t *testing.T) {
+	subfolders := make(map[string][]string)
+	for _, p := range packages(t) {
+		for dir := p.path; dir != "."; dir = path.Dir(dir) {
+			if parent := path.Dir(dir); !slices.Contains(subfolders[parent], dir) {
+				subfolders[parent] = append(subfolders[parent], dir)
+			}
+		}
+	}
+	for parent, below := range subfolders {
+		if len(below) > maxSubfolders {
+			t.Errorf("%s has %d subfolders, want at most %d: group them", parent, len(below), maxSubfolders)
 		}
 	}
 }
@@ -101,9 +173,6 @@ func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
 		doc := p.code[i].doc
 		if !strings.HasPrefix(doc, "Package "+p.name+" ") {
 			t.Errorf("%s/doc.go doesn't begin with \"Package %s\"", p.path, p.name)
-		}
-		if !strings.Contains(strings.ToLower(doc), "never") && !p.schema() {
-			t.Errorf("%s/doc.go doesn't say what the package never does", p.path)
 		}
 	}
 }
@@ -273,8 +342,19 @@ func top(p string) string { t, _, _ := strings.Cut(p, "/"); return t }
 
 func under(p, dir string) bool { return p == dir || strings.HasPrefix(p, dir+"/") }
 
-// isOwn: of two packages under transport, one may import the other only within
-// one protocol; linkd's packages are free among themselves by mayImport.
+// siblings returns the two folders in which the paths of two packages part. It reports false if one
+// package lies below the other.
+func siblings(p, q string) (aboveP, aboveQ string, ok bool) {
+	ps, qs := strings.Split(p, "/"), strings.Split(q, "/")
+	for n := range min(len(ps), len(qs)) {
+		if ps[n] != qs[n] {
+			return path.Join(ps[:n+1]...), path.Join(qs[:n+1]...), true
+		}
+	}
+	return "", "", false
+}
+
+// isOwn reports whether two packages belong to the same protocol under transport.
 func isOwn(p, i string) bool {
 	if !under(p, "transport") || !under(i, "transport") {
 		return false

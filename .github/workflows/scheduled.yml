@@ -53,7 +53,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - run: IDENTITY_SEEDS=200 go test ./fsm/internal/tracks -run 'TestRandomHistories.*Gap'
+      - run: IDENTITY_SEEDS=200 go test ./fsm/internal/calls/tracks -run 'TestRandomHistories.*Gap'
 
   sites:
     runs-on: ubuntu-latest

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/cmd/bench/failover"
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/machine"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
 	"github.com/urfave/cli/v2"
 )
 

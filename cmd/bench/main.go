@@ -46,7 +46,7 @@ func app() *cli.App {
 		HideVersion:     true,
 		Writer:          os.Stdout,
 		ErrWriter:       os.Stderr,
-		Commands:        []*cli.Command{throughputCommand(), failoverCommand(), scaleCommand(), profileCommand(), nodeCommand()},
+		Commands:        []*cli.Command{throughputCommand(), failoverCommand(), scaleCommand(), commandsCommand(), profileCommand(), nodeCommand()},
 		ExitErrHandler:  func(*cli.Context, error) {}, // decided in main
 		OnUsageError:    usageError,
 		Action: func(c *cli.Context) error {

@@ -8,15 +8,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/machine"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
 	"github.com/holdline/holdline/cmd/bench/scale"
 	"github.com/urfave/cli/v2"
 )
 
 var scaleRuns = []string{scale.Full, scale.Tenth, scale.OneSwitch, scale.Small, scale.Medium, scale.Office, scale.Sparse}
 
+// centreFlags are the common flags without those that a centre fixes.
+func centreFlags() []cli.Flag {
+	return slices.DeleteFunc(common(), func(f cli.Flag) bool { return f.Names()[0] == "standby" || f.Names()[0] == "relay" })
+}
+
 func scaleCommand() *cli.Command {
-	fixed := func(f cli.Flag) bool { return f.Names()[0] == "standby" || f.Names()[0] == "relay" }
 	return &cli.Command{
 		Name:  "scale",
 		Usage: "measure a large call centre, with hot standby and the relay",
@@ -26,7 +30,7 @@ func scaleCommand() *cli.Command {
 			"sparse adds idle agents up to the full size, which must not raise the cost of an entry.\n" +
 			"The exit status is 1 if a check fails.\n\n" +
 			"Example:\n  bench scale --runs full --duration 1m --kills 3",
-		Flags: append(slices.DeleteFunc(common(), fixed),
+		Flags: append(centreFlags(),
 			&cli.StringFlag{Name: "runs", Value: strings.Join(scaleRuns, ","), Usage: "comma-separated `NAMES` of the runs"},
 			&cli.IntFlag{Name: "agents", Value: 48000, Usage: "agents at full size, 240 to 96000"},
 			&cli.Float64Flag{Name: "rate", Value: 330, Usage: "calls/s at full size, 10 to 10000"},
@@ -36,7 +40,7 @@ func scaleCommand() *cli.Command {
 			&cli.BoolFlag{Name: "brief", Usage: "skip the resync, restart and wiped node after the last crash"},
 			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
 			&cli.BoolFlag{Name: "journals", Usage: "give the full run application listeners and full journals; its steady load then lasts until each node has written two Raft snapshots"},
-			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles, and write each node's CPU profile of 30 s before the steady load; --linkd must be built from cmd/bench/linkdprofile"},
+			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles, and write each node's CPU profile of 30 s before the steady load; with --journals they include a Raft snapshot, and the steady load awaits none; --linkd must be built from cmd/bench/linkdprofile"},
 		),
 		OnUsageError: usageError,
 		Action:       measureScale,

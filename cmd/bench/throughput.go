@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/machine"
 	"github.com/holdline/holdline/cmd/bench/peers"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
 	"github.com/holdline/holdline/cmd/bench/rounds"
 	"github.com/urfave/cli/v2"
 )

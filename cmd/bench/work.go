@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/machine"
-	"github.com/holdline/holdline/cmd/bench/report"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
+	"github.com/holdline/holdline/cmd/bench/rig/report"
 	"github.com/urfave/cli/v2"
 )
 

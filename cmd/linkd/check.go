@@ -3,9 +3,11 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"os"
 
-	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/cluster/node/levelhold"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/daemon/process"
 	"github.com/urfave/cli/v2"
 )
 
@@ -28,9 +30,12 @@ func checkCommand() *cli.Command {
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			path := cmp.Or(c.String("config"), c.Args().First())
-			file, warnings, err := config.Review(path, func(file *config.Config) error { return linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter) })
+			file, warnings, err := config.Review(path, func(file *config.Config) error { return process.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter) })
 			if err != nil {
 				return err
+			}
+			if _, err := levelhold.Parse(os.Getenv(levelhold.Variable)); err != nil {
+				return fmt.Errorf("%w: %w", errEnvironment, err)
 			}
 			verdict := "fine"
 			if len(warnings) > 0 {

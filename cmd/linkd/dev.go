@@ -8,8 +8,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/holdline/holdline/linkd/demo"
-	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/testkit/demo"
+	"github.com/holdline/holdline/linkd/testkit/drill"
 	"github.com/urfave/cli/v2"
 )
 
@@ -39,9 +39,8 @@ func devCommand() *cli.Command {
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
-			o := drill.DevOptions{Out: c.App.Writer, Drill: c.Bool("drill"), Keep: c.Bool("keep"), SceneOptions: drill.SceneOptions{
-				Protocol: c.String("protocol"), BER: c.Bool("ber"), Plant: c.String("plant"), Seed: c.Uint64("seed"), Sites: c.Int("sites") == 3, Rate: c.Float64("calls-per-second"), Agents: c.Int("agents"),
-			}}
+			o := drill.DevOptions{Out: c.App.Writer, Drill: c.Bool("drill"), Keep: c.Bool("keep"),
+				Protocol: c.String("protocol"), BER: c.Bool("ber"), Plant: c.String("plant"), Seed: c.Uint64("seed"), Sites: c.Int("sites") == 3, Rate: c.Float64("calls-per-second"), Agents: c.Int("agents")}
 			o.HotStandby = o.Protocol == drill.BroadWorks
 			if !o.Drill && !c.IsSet("calls-per-second") && !c.IsSet("agents") {
 				demo.Calm(&o.SceneOptions)

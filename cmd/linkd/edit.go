@@ -1,13 +1,15 @@
 package main
 
 import (
-	"github.com/holdline/holdline/linkd"
+	"os"
+
+	"github.com/holdline/holdline/linkd/setup"
 	"github.com/urfave/cli/v2"
 )
 
 func editCommand() *cli.Command {
-	var o linkd.EditOptions
-	var described linkd.InitOptions
+	var o setup.Changes
+	var described setup.Options
 	return &cli.Command{
 		Name:  "edit",
 		Usage: "change this node's listeners, switches, passwords or peers",
@@ -25,6 +27,7 @@ func editCommand() *cli.Command {
 			listFlag(&o.PBXs, "pbxs", "`IPS` or prefixes of the PBXs that a SIP listener trusts (default: --registrar, or the switch's links)"),
 			textFlag(&o.Registrar, "registrar", "`IP:PORT` of the PBX to which a SIP listener proxies registrations"),
 			listFlag(&o.Proxy, "add-proxy", "accept HAProxy at these `IPS` on the CSTA and Cisco listeners, whose clients reconnect"),
+			listFlag(&o.NewPeers, "add-peer", "add two voters, each as `ID=HOST[:PORT]`; it takes effect when the node restarts"),
 			&cli.StringFlag{Name: "move-peer", Usage: "give another node a new address: `ID=HOST[:PORT]`", Destination: &o.Peer},
 			textFlag(&o.Password, "set-password", "replace this node's password for `SWITCH`; CSTA also needs --user or --login-file"),
 			&cli.BoolFlag{Name: "yes", Usage: "skip the confirmation of --remove-switch, or of a password that the switch rejects", DisableDefaultText: true, Destination: &o.Yes},
@@ -37,7 +40,7 @@ func editCommand() *cli.Command {
 		Action: func(c *cli.Context) error {
 			o.Seed = described.Seed
 			o.Probe = probeFlag(c)
-			return linkd.Edit(c.Context, o, c.App.Writer)
+			return setup.Edit(c.Context, o, setup.NewSystem(os.Stdin, c.App.Writer))
 		},
 	}
 }
@@ -53,7 +56,9 @@ func reloadCommand() *cli.Command {
 		Flags:        []cli.Flag{serviceConfigFlag(&file)},
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
-		Action:       func(c *cli.Context) error { return linkd.RequestReload(c.Context, file, c.App.Writer) },
+		Action: func(c *cli.Context) error {
+			return setup.Reload(c.Context, file, setup.NewSystem(nil, c.App.Writer))
+		},
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdline/holdline/ctl"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // Each file in docs/example forms a cluster that connects to a simulated switch of its protocol,

@@ -3,12 +3,12 @@ package main
 import (
 	"slices"
 
-	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/setup"
 	"github.com/urfave/cli/v2"
 )
 
 func initCommand() *cli.Command {
-	var o linkd.InitOptions
+	var o setup.Options
 	return &cli.Command{
 		Name:  "init",
 		Usage: "generate the cluster secret and each node's configuration file",
@@ -21,6 +21,7 @@ func initCommand() *cli.Command {
 			"    --csta east=10.1.0.5:1040,west=10.2.0.5:1040 --dns 1000-1099 \\\n" +
 			"    --clients primary=10.1.0.11,backup=10.2.0.11 --edges east=10.1.0.11,west=10.2.0.11\n" +
 			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
+			"  linkd init --hosts 10.1.0.1,10.1.0.2,10.1.0.3 --asterisk 10.1.0.5 --password-file ami.secret --probe --listeners app\n" +
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk 10.1.0.5\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --replace n2=10.0.0.9",
@@ -44,13 +45,13 @@ func initCommand() *cli.Command {
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			o.Probe = probeFlag(c)
-			return linkd.Init(c.Context, o, c.App.Reader, c.App.Writer)
+			return setup.Run(c.Context, o, setup.NewSystem(c.App.Reader, c.App.Writer))
 		},
 	}
 }
 
 // switchFlags describe a switch, for linkd init and linkd edit.
-func switchFlags(o *linkd.InitOptions) []cli.Flag {
+func switchFlags(o *setup.Options) []cli.Flag {
 	return slices.Concat(group("Switch",
 		listFlag(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface, on each server of the PBX"),
 		listFlag(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket, on each server of the PBX"),
@@ -78,6 +79,7 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		textFlag(&o.Domain, "domain", "SIP `DOMAIN` of a FreeSWITCH tenant, or that of BroadWorks user IDs (default: that of --user)"),
 		listFlag(&o.DNs, "dns", "directory `NUMBERS` of phones, such as 1000-1099,2000; with --island, east=1000-1099 is for one site"),
 		listFlag(&o.Queues, "queues", "`NUMBERS` of ACD queues, written as for --dns"),
+		textFlag(&o.QueuesConf, "queues-conf", "Asterisk's queues.conf, as a `FILE` on this host, for each queue's wrapuptime"),
 	))
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 	"github.com/holdline/holdline/transport/raftnet/secret"
 	"github.com/holdline/holdline/transport/switchsim"
 )

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 func TestRootLeavesNoFileThatTheServiceCannotUse(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/setup/probe"
 	"github.com/urfave/cli/v2"
 )
 
@@ -41,7 +41,7 @@ func probeCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return linkd.Probe(c.Context, file, linkd.ProbeOptions{Switch: c.Args().First(), Listen: c.Duration("listen"), DNs: c.Int("dns"), TestDN: c.String("test-dn")}, c.App.Writer)
+			return probe.File(c.Context, file, probe.FileOptions{Switch: c.Args().First(), Listen: c.Duration("listen"), DNs: c.Int("dns"), TestDN: c.String("test-dn")}, c.App.Writer)
 		},
 	}
 }

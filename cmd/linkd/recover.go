@@ -8,8 +8,11 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/daemon"
+	"github.com/holdline/holdline/linkd/daemon/host"
+	"github.com/holdline/holdline/linkd/daemon/process"
+	"github.com/holdline/holdline/linkd/daemon/recovery"
 	"github.com/urfave/cli/v2"
 )
 
@@ -29,9 +32,10 @@ func recoverCommand() *cli.Command {
 				return err
 			}
 			file.Node.LogFormat = "text" // a person reads the warnings
-			log := linkd.NewLogger(file, os.Stderr)
+			log := daemon.NewLogger(file, os.Stderr)
 			log.SetLevel(hclog.Warn)
-			return linkd.Recover(c.Context, file, log, c.App.Writer, func() bool { return c.Bool("yes") || agreed(c.App.Reader, c.App.Writer) })
+			o := daemon.Options{Host: host.System(), Config: file, Logger: log}
+			return daemon.Recover(c.Context, o, c.App.Writer, func() bool { return c.Bool("yes") || agreed(c.App.Reader, c.App.Writer) })
 		},
 	}
 }
@@ -42,7 +46,7 @@ func loadAsOwner(c *cli.Context) (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return file, linkd.ActAsOwner(file.Node.DataDir, false, c.App.ErrWriter)
+	return file, process.ActAsOwner(file.Node.DataDir, false, c.App.ErrWriter)
 }
 
 // agreed asks a person.
@@ -68,7 +72,7 @@ func rejoinCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if err := linkd.Rejoin(file); err != nil {
+			if err := recovery.Rejoin(file); err != nil {
 				return err
 			}
 			fmt.Fprintf(c.App.Writer, "%s will set its data aside and rejoin: now if linkd is running, otherwise at its next start. Follow its progress with linkctl status.\n", file.Node.ID)

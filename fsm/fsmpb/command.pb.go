@@ -1058,7 +1058,7 @@ type Restore struct {
 	Tokens        []*Token               `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`                              // replace those of their names
 	Switch        string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`                              // of the remaining fields
 	Archives      []*ArchiveProgress     `protobuf:"bytes,4,rep,name=archives,proto3" json:"archives,omitempty"`                          // without positions
-	Calls         []*CallRecord          `protobuf:"bytes,5,rep,name=calls,proto3" json:"calls,omitempty"`                                // ended ones, oldest first
+	Calls         [][]byte               `protobuf:"bytes,5,rep,name=calls,proto3" json:"calls,omitempty"`                                // encoded CallRecords of ended calls, oldest first
 	Coverage      *RestoredCoverage      `protobuf:"bytes,6,opt,name=coverage,proto3" json:"coverage,omitempty"`                          // follows all of the switch's calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1122,7 +1122,7 @@ func (x *Restore) GetArchives() []*ArchiveProgress {
 	return nil
 }
 
-func (x *Restore) GetCalls() []*CallRecord {
+func (x *Restore) GetCalls() [][]byte {
 	if x != nil {
 		return x.Calls
 	}
@@ -1284,6 +1284,10 @@ type KeyedRequest struct {
 	Key         string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
 	Fingerprint []byte                 `protobuf:"bytes,4,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`         // of the request as the client wrote it
 	AskedMs     int64                  `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"` // log time of this attempt
+	// Level 19.
+	Secret uint64 `protobuf:"varint,6,opt,name=secret,proto3" json:"secret,omitempty"` // with Request.secret: the ordinal of its Secret, whose session and attachment are 0
+	Peer   string `protobuf:"bytes,7,opt,name=peer,proto3" json:"peer,omitempty"`      // with Request.audited: the client's address
+	Node   string `protobuf:"bytes,8,opt,name=node,proto3" json:"node,omitempty"`      // with Request.audited: the node that received it
 	// Types that are valid to be assigned to Body:
 	//
 	//	*KeyedRequest_Request
@@ -1356,6 +1360,27 @@ func (x *KeyedRequest) GetAskedMs() int64 {
 		return x.AskedMs
 	}
 	return 0
+}
+
+func (x *KeyedRequest) GetSecret() uint64 {
+	if x != nil {
+		return x.Secret
+	}
+	return 0
+}
+
+func (x *KeyedRequest) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *KeyedRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
 }
 
 func (x *KeyedRequest) GetBody() isKeyedRequest_Body {
@@ -4655,6 +4680,7 @@ type DeviceSetup struct {
 	FurtherRoutes []string               `protobuf:"bytes,8,rep,name=further_routes,json=furtherRoutes,proto3" json:"further_routes,omitempty"` // and if that is out of service. Level 7, as dialled_as
 	DialledAs     []string               `protobuf:"bytes,9,rep,name=dialled_as,json=dialledAs,proto3" json:"dialled_as,omitempty"`
 	DisplayName   string                 `protobuf:"bytes,10,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"` // level 14
+	WrapUpMs      int64                  `protobuf:"varint,11,opt,name=wrap_up_ms,json=wrapUpMs,proto3" json:"wrap_up_ms,omitempty"`       // level 19
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4757,6 +4783,13 @@ func (x *DeviceSetup) GetDisplayName() string {
 		return x.DisplayName
 	}
 	return ""
+}
+
+func (x *DeviceSetup) GetWrapUpMs() int64 {
+	if x != nil {
+		return x.WrapUpMs
+	}
+	return 0
 }
 
 // ChangeTrial changes Switch.trial.
@@ -5288,14 +5321,14 @@ const file_command_proto_rawDesc = "" +
 	"\x05erase\x18g \x01(\v2\x16.holdline.fsm.v1.EraseH\x00R\x05erase\x124\n" +
 	"\arestore\x18h \x01(\v2\x18.holdline.fsm.v1.RestoreH\x00R\arestore\x12M\n" +
 	"\x10archive_progress\x18i \x01(\v2 .holdline.fsm.v1.ArchiveProgressH\x00R\x0farchiveProgressB\x06\n" +
-	"\x04kind\"\xa3\x02\n" +
+	"\x04kind\"\x86\x02\n" +
 	"\aRestore\x12 \n" +
 	"\flast_call_id\x18\x01 \x01(\x04R\n" +
 	"lastCallId\x12.\n" +
 	"\x06tokens\x18\x02 \x03(\v2\x16.holdline.fsm.v1.TokenR\x06tokens\x12\x16\n" +
 	"\x06switch\x18\x03 \x01(\tR\x06switch\x12<\n" +
-	"\barchives\x18\x04 \x03(\v2 .holdline.fsm.v1.ArchiveProgressR\barchives\x121\n" +
-	"\x05calls\x18\x05 \x03(\v2\x1b.holdline.fsm.v1.CallRecordR\x05calls\x12=\n" +
+	"\barchives\x18\x04 \x03(\v2 .holdline.fsm.v1.ArchiveProgressR\barchives\x12\x14\n" +
+	"\x05calls\x18\x05 \x03(\fR\x05calls\x12=\n" +
 	"\bcoverage\x18\x06 \x01(\v2!.holdline.fsm.v1.RestoredCoverageR\bcoverage\"\x94\x01\n" +
 	"\x10RestoredCoverage\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
@@ -5307,13 +5340,16 @@ const file_command_proto_rawDesc = "" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05calls\x18\x02 \x03(\x04R\x05calls\x12\x18\n" +
 	"\aentries\x18\x03 \x03(\x04R\aentries\x121\n" +
-	"\arecords\x18\x04 \x03(\v2\x17.holdline.fsm.v1.RecordR\arecords\"\x8f\x02\n" +
+	"\arecords\x18\x04 \x03(\v2\x17.holdline.fsm.v1.RecordR\arecords\"\xcf\x02\n" +
 	"\fKeyedRequest\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\tR\x03key\x12 \n" +
 	"\vfingerprint\x18\x04 \x01(\fR\vfingerprint\x12\x19\n" +
-	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\x124\n" +
+	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\x12\x16\n" +
+	"\x06secret\x18\x06 \x01(\x04R\x06secret\x12\x12\n" +
+	"\x04peer\x18\a \x01(\tR\x04peer\x12\x12\n" +
+	"\x04node\x18\b \x01(\tR\x04node\x124\n" +
 	"\arequest\x18\n" +
 	" \x01(\v2\x18.holdline.fsm.v1.RequestH\x00R\arequest\x12B\n" +
 	"\rset_call_data\x18\v \x01(\v2\x1c.holdline.fsm.v1.SetCallDataH\x00R\vsetCallDataB\x06\n" +
@@ -5581,7 +5617,7 @@ const file_command_proto_rawDesc = "" +
 	"\tEndIsland\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06island\x18\x02 \x01(\x04R\x06island\x12\x14\n" +
-	"\x05parts\x18\x03 \x01(\rR\x05parts\"\xf0\x02\n" +
+	"\x05parts\x18\x03 \x01(\rR\x05parts\"\x8e\x03\n" +
 	"\vDeviceSetup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1b.holdline.fsm.v1.DeviceKindR\x04kind\x12\x18\n" +
@@ -5594,7 +5630,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"dialled_as\x18\t \x03(\tR\tdialledAs\x12!\n" +
 	"\fdisplay_name\x18\n" +
-	" \x01(\tR\vdisplayName\"\xa6\x01\n" +
+	" \x01(\tR\vdisplayName\x12\x1c\n" +
+	"\n" +
+	"wrap_up_ms\x18\v \x01(\x03R\bwrapUpMs\"\xa6\x01\n" +
 	"\vChangeTrial\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x120\n" +
 	"\x04plan\x18\x02 \x01(\v2\x1a.holdline.fsm.v1.TrialPlanH\x00R\x04plan\x12-\n" +
@@ -5696,31 +5734,30 @@ var file_command_proto_goTypes = []any{
 	(*Webhook)(nil),              // 67: holdline.fsm.v1.Webhook
 	(*ArchiveProgress)(nil),      // 68: holdline.fsm.v1.ArchiveProgress
 	(*Token)(nil),                // 69: holdline.fsm.v1.Token
-	(*CallRecord)(nil),           // 70: holdline.fsm.v1.CallRecord
-	(*Outage)(nil),               // 71: holdline.fsm.v1.Outage
-	(*Record)(nil),               // 72: holdline.fsm.v1.Record
-	(*Request)(nil),              // 73: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 74: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 75: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 76: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 77: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 78: holdline.fsm.v1.VariableSet
-	(*FactPosition)(nil),         // 79: holdline.fsm.v1.FactPosition
-	(OutcomeResult)(0),           // 80: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 81: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 82: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 83: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 84: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 85: holdline.fsm.v1.Node
-	(*Client)(nil),               // 86: holdline.fsm.v1.Client
-	(*Step)(nil),                 // 87: holdline.fsm.v1.Step
-	(*Action)(nil),               // 88: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 89: holdline.fsm.v1.Alarm
-	(*Failover)(nil),             // 90: holdline.fsm.v1.Failover
-	(AgentState)(0),              // 91: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 92: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 93: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 94: holdline.fsm.v1.Position
+	(*Outage)(nil),               // 70: holdline.fsm.v1.Outage
+	(*Record)(nil),               // 71: holdline.fsm.v1.Record
+	(*Request)(nil),              // 72: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 73: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 74: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 75: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 76: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 77: holdline.fsm.v1.VariableSet
+	(*FactPosition)(nil),         // 78: holdline.fsm.v1.FactPosition
+	(OutcomeResult)(0),           // 79: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 80: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 81: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 82: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 83: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 84: holdline.fsm.v1.Node
+	(*Client)(nil),               // 85: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 86: holdline.fsm.v1.Step
+	(*Action)(nil),               // 87: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 88: holdline.fsm.v1.Alarm
+	(*Failover)(nil),             // 89: holdline.fsm.v1.Failover
+	(AgentState)(0),              // 90: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 91: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 92: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 93: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,   // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
@@ -5779,58 +5816,57 @@ var file_command_proto_depIdxs = []int32{
 	68,  // 53: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
 	69,  // 54: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
 	68,  // 55: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
-	70,  // 56: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
-	4,   // 57: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
-	71,  // 58: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
-	72,  // 59: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	73,  // 60: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	11,  // 61: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	8,   // 62: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	9,   // 63: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	10,  // 64: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	73,  // 65: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	12,  // 66: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	13,  // 67: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	14,  // 68: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	11,  // 69: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	74,  // 70: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	75,  // 71: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	76,  // 72: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,   // 73: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	77,  // 74: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	78,  // 75: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	79,  // 76: holdline.fsm.v1.LinkReport.eventless:type_name -> holdline.fsm.v1.FactPosition
-	80,  // 77: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	22,  // 78: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	62,  // 79: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	81,  // 80: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	82,  // 81: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	83,  // 82: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	84,  // 83: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	58,  // 84: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	85,  // 85: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	82,  // 86: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	86,  // 87: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	69,  // 88: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	87,  // 89: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	88,  // 90: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	89,  // 91: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	89,  // 92: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	90,  // 93: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
-	63,  // 94: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	91,  // 95: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	92,  // 96: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	93,  // 97: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	60,  // 98: holdline.fsm.v1.ChangeTrial.plan:type_name -> holdline.fsm.v1.TrialPlan
-	61,  // 99: holdline.fsm.v1.ChangeTrial.use:type_name -> holdline.fsm.v1.TrialUse
-	94,  // 100: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	94,  // 101: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	93,  // 102: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	103, // [103:103] is the sub-list for method output_type
-	103, // [103:103] is the sub-list for method input_type
-	103, // [103:103] is the sub-list for extension type_name
-	103, // [103:103] is the sub-list for extension extendee
-	0,   // [0:103] is the sub-list for field type_name
+	4,   // 56: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	70,  // 57: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	71,  // 58: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	72,  // 59: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11,  // 60: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,   // 61: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,   // 62: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10,  // 63: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	72,  // 64: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12,  // 65: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13,  // 66: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14,  // 67: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11,  // 68: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	73,  // 69: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	74,  // 70: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	75,  // 71: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,   // 72: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	76,  // 73: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	77,  // 74: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	78,  // 75: holdline.fsm.v1.LinkReport.eventless:type_name -> holdline.fsm.v1.FactPosition
+	79,  // 76: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22,  // 77: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	62,  // 78: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	80,  // 79: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	81,  // 80: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	82,  // 81: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	83,  // 82: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	58,  // 83: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	84,  // 84: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	81,  // 85: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	85,  // 86: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	69,  // 87: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	86,  // 88: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	87,  // 89: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	88,  // 90: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	88,  // 91: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	89,  // 92: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
+	63,  // 93: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	90,  // 94: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	91,  // 95: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	92,  // 96: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	60,  // 97: holdline.fsm.v1.ChangeTrial.plan:type_name -> holdline.fsm.v1.TrialPlan
+	61,  // 98: holdline.fsm.v1.ChangeTrial.use:type_name -> holdline.fsm.v1.TrialUse
+	93,  // 99: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	93,  // 100: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	92,  // 101: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	102, // [102:102] is the sub-list for method output_type
+	102, // [102:102] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

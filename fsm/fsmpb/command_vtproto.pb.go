@@ -1257,12 +1257,9 @@ func (m *Restore) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	}
 	if len(m.Calls) > 0 {
 		for iNdEx := len(m.Calls) - 1; iNdEx >= 0; iNdEx-- {
-			size, err := m.Calls[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
-			if err != nil {
-				return 0, err
-			}
-			i -= size
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i -= len(m.Calls[iNdEx])
+			copy(dAtA[i:], m.Calls[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Calls[iNdEx])))
 			i--
 			dAtA[i] = 0x2a
 		}
@@ -1496,6 +1493,25 @@ func (m *KeyedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			return 0, err
 		}
 		i -= size
+	}
+	if len(m.Node) > 0 {
+		i -= len(m.Node)
+		copy(dAtA[i:], m.Node)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Node)))
+		i--
+		dAtA[i] = 0x42
+	}
+	if len(m.Peer) > 0 {
+		i -= len(m.Peer)
+		copy(dAtA[i:], m.Peer)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Peer)))
+		i--
+		dAtA[i] = 0x3a
+	}
+	if m.Secret != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Secret))
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.AskedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AskedMs))
@@ -4803,6 +4819,11 @@ func (m *DeviceSetup) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WrapUpMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WrapUpMs))
+		i--
+		dAtA[i] = 0x58
+	}
 	if len(m.DisplayName) > 0 {
 		i -= len(m.DisplayName)
 		copy(dAtA[i:], m.DisplayName)
@@ -5801,8 +5822,8 @@ func (m *Restore) SizeVT() (n int) {
 		}
 	}
 	if len(m.Calls) > 0 {
-		for _, e := range m.Calls {
-			l = e.SizeVT()
+		for _, b := range m.Calls {
+			l = len(b)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
@@ -5897,6 +5918,17 @@ func (m *KeyedRequest) SizeVT() (n int) {
 	}
 	if m.AskedMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.AskedMs))
+	}
+	if m.Secret != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Secret))
+	}
+	l = len(m.Peer)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.Node)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if vtmsg, ok := m.Body.(interface{ SizeVT() int }); ok {
 		n += vtmsg.SizeVT()
@@ -7235,6 +7267,9 @@ func (m *DeviceSetup) SizeVT() (n int) {
 	l = len(m.DisplayName)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.WrapUpMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WrapUpMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -3779,6 +3779,7 @@ type Outcome struct {
 	Option        string                 `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`      // pendingAgentState
 	Private       []byte                 `protobuf:"bytes,9,opt,name=private,proto3" json:"private,omitempty"`    // of the answer to Escape
 	Reported      *DeviceSnapshot        `protobuf:"bytes,10,opt,name=reported,proto3" json:"reported,omitempty"` // level 11: the device's state according to the response to a query
+	Reason        string                 `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`     // level 19: the driver's explanation of a refusal, without numbers or call data
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3881,6 +3882,13 @@ func (x *Outcome) GetReported() *DeviceSnapshot {
 		return x.Reported
 	}
 	return nil
+}
+
+func (x *Outcome) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
 }
 
 // RouteRequested opens a routing dialogue at the switch.
@@ -4874,7 +4882,7 @@ const file_fact_proto_rawDesc = "" +
 	"unrepaired\x12\x16\n" +
 	"\x06missed\x18\x04 \x01(\bR\x06missed\"\x1d\n" +
 	"\x05Probe\x12\x14\n" +
-	"\x05round\x18\x01 \x01(\x06R\x05round\"\x8e\x03\n" +
+	"\x05round\x18\x01 \x01(\x06R\x05round\"\xa6\x03\n" +
 	"\aOutcome\x12\x16\n" +
 	"\x06intent\x18\x01 \x01(\x04R\x06intent\x126\n" +
 	"\x06result\x18\x02 \x01(\x0e2\x1e.holdline.fsm.v1.OutcomeResultR\x06result\x12\x1a\n" +
@@ -4888,7 +4896,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x18\n" +
 	"\aprivate\x18\t \x01(\fR\aprivate\x12;\n" +
 	"\breported\x18\n" +
-	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xf7\x02\n" +
+	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\x12\x16\n" +
+	"\x06reason\x18\v \x01(\tR\x06reason\"\xf7\x02\n" +
 	"\x0eRouteRequested\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12/\n" +

@@ -2516,7 +2516,8 @@ type KeyedOutcome struct {
 	Result        OutcomeResult          `protobuf:"varint,7,opt,name=result,proto3,enum=holdline.fsm.v1.OutcomeResult" json:"result,omitempty"`
 	Category      string                 `protobuf:"bytes,8,opt,name=category,proto3" json:"category,omitempty"`
 	Value         string                 `protobuf:"bytes,9,opt,name=value,proto3" json:"value,omitempty"`
-	Call          uint64                 `protobuf:"varint,10,opt,name=call,proto3" json:"call,omitempty"` // that it made, or that results from it
+	Call          uint64                 `protobuf:"varint,10,opt,name=call,proto3" json:"call,omitempty"`    // that it made, or that results from it
+	Reason        string                 `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"` // level 19: Outcome.reason
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,6 +2620,13 @@ func (x *KeyedOutcome) GetCall() uint64 {
 		return x.Call
 	}
 	return 0
+}
+
+func (x *KeyedOutcome) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
 }
 
 var File_journal_proto protoreflect.FileDescriptor
@@ -2880,7 +2888,7 @@ const file_journal_proto_rawDesc = "" +
 	"\x04lane\x18\x01 \x01(\x04R\x04lane\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\"\x1f\n" +
 	"\tVoicemail\x12\x12\n" +
-	"\x04call\x18\x01 \x01(\x04R\x04call\"\xa3\x02\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\"\xbb\x02\n" +
 	"\fKeyedOutcome\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x10\n" +
@@ -2892,7 +2900,8 @@ const file_journal_proto_rawDesc = "" +
 	"\bcategory\x18\b \x01(\tR\bcategory\x12\x14\n" +
 	"\x05value\x18\t \x01(\tR\x05value\x12\x12\n" +
 	"\x04call\x18\n" +
-	" \x01(\x04R\x04callB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
+	" \x01(\x04R\x04call\x12\x16\n" +
+	"\x06reason\x18\v \x01(\tR\x06reasonB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
 
 var (
 	file_journal_proto_rawDescOnce sync.Once

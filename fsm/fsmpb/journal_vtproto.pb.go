@@ -2054,6 +2054,13 @@ func (m *KeyedOutcome) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Reason) > 0 {
+		i -= len(m.Reason)
+		copy(dAtA[i:], m.Reason)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Reason)))
+		i--
+		dAtA[i] = 0x5a
+	}
 	if m.Call != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Call))
 		i--
@@ -2994,6 +3001,10 @@ func (m *KeyedOutcome) SizeVT() (n int) {
 	}
 	if m.Call != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Call))
+	}
+	l = len(m.Reason)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -2391,6 +2391,7 @@ type Device struct {
 	FurtherRoutes []string               `protobuf:"bytes,10,rep,name=further_routes,json=furtherRoutes,proto3" json:"further_routes,omitempty"` // level 7: after default_route, in this order; "switch/device" for one of another switch
 	DialledAs     []string               `protobuf:"bytes,11,rep,name=dialled_as,json=dialledAs,proto3" json:"dialled_as,omitempty"`             // level 7: "site:number" where a site dials another number for it, sorted
 	DisplayName   string                 `protobuf:"bytes,12,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`       // level 14
+	WrapUpMs      int64                  `protobuf:"varint,13,opt,name=wrap_up_ms,json=wrapUpMs,proto3" json:"wrap_up_ms,omitempty"`             // level 19: the wrap-up time of an Asterisk's queue; 0: the switch's setting applies
 	// State.
 	Service         ServiceState `protobuf:"varint,20,opt,name=service,proto3,enum=holdline.fsm.v1.ServiceState" json:"service,omitempty"`
 	SignedOnAt      string       `protobuf:"bytes,21,opt,name=signed_on_at,json=signedOnAt,proto3" json:"signed_on_at,omitempty"` // level 7: the site of its newest sign-on
@@ -2563,6 +2564,13 @@ func (x *Device) GetDisplayName() string {
 		return x.DisplayName
 	}
 	return ""
+}
+
+func (x *Device) GetWrapUpMs() int64 {
+	if x != nil {
+		return x.WrapUpMs
+	}
+	return 0
 }
 
 func (x *Device) GetService() ServiceState {
@@ -10936,7 +10944,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\x92\x14\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\xb0\x14\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10951,7 +10959,9 @@ const file_state_proto_rawDesc = "" +
 	" \x03(\tR\rfurtherRoutes\x12\x1d\n" +
 	"\n" +
 	"dialled_as\x18\v \x03(\tR\tdialledAs\x12!\n" +
-	"\fdisplay_name\x18\f \x01(\tR\vdisplayName\x127\n" +
+	"\fdisplay_name\x18\f \x01(\tR\vdisplayName\x12\x1c\n" +
+	"\n" +
+	"wrap_up_ms\x18\r \x01(\x03R\bwrapUpMs\x127\n" +
 	"\aservice\x18\x14 \x01(\x0e2\x1d.holdline.fsm.v1.ServiceStateR\aservice\x12 \n" +
 	"\fsigned_on_at\x18\x15 \x01(\tR\n" +
 	"signedOnAt\x12.\n" +

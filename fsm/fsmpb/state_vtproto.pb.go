@@ -2236,6 +2236,11 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xa0
 	}
+	if m.WrapUpMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WrapUpMs))
+		i--
+		dAtA[i] = 0x68
+	}
 	if len(m.DisplayName) > 0 {
 		i -= len(m.DisplayName)
 		copy(dAtA[i:], m.DisplayName)
@@ -10729,6 +10734,9 @@ func (m *Device) SizeVT() (n int) {
 	l = len(m.DisplayName)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.WrapUpMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WrapUpMs))
 	}
 	if m.Service != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Service))

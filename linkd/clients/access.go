@@ -3,10 +3,10 @@ package clients
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
 // access is whether a connection's client may use the listener. Only the loop changes it.
@@ -43,7 +43,7 @@ func (c *Conn) recognise() {
 	}
 	if c.client.Identity == "" || version != c.access.version {
 		was := c.client
-		c.client, c.access.version = Recognise(v, c.l.known, c.Peer), version
+		c.client, c.access.version = auth.Recognise(v, c.l.known, c.Peer), version
 		c.Trace.Name(c.client.Name)
 		c.access.listing.client.Store(new(c.l.listedAs(c.client)))
 		if c.access.admitted {
@@ -66,22 +66,9 @@ func (c *Conn) recognise() {
 	}
 }
 
-// Recognise identifies a peer among the cluster's clients. Until the cluster has had any, it uses those of
-// this node's file.
-func Recognise(v *fsm.State, file []*fsm.Client, p Peer) Client {
-	return Identify(configured(v, file), p)
-}
-
-func configured(v *fsm.State, file []*fsm.Client) []*fsm.Client {
-	if v.Seeding() || v.ClientsChanged() == 0 {
-		return file
-	}
-	return slices.Collect(v.Clients())
-}
-
 // Introduce identifies the client by its application ID and seat. Either may be empty.
 func (c *Conn) Introduce(application, seat string) {
-	c.Peer.Application, c.Peer.Seat, c.client = application, seat, Client{}
+	c.Peer.Application, c.Peer.Seat, c.client = application, seat, auth.Client{}
 	c.recognise()
 }
 

@@ -6,7 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
 // listing is a connection's entry in linkctl client list.
@@ -15,6 +17,20 @@ type listing struct {
 	client atomic.Pointer[activity.Client]
 	// end is nil unless the connection is listed as open.
 	end func()
+	// wasRefused is true once a monitor was refused for a lasting reason, and wasServed once the connection has had
+	// a monitor or a route registration. Any goroutine may read them.
+	wasRefused, wasServed atomic.Bool
+}
+
+func (l *listing) isUnmonitored() bool { return l.wasRefused.Load() && !l.wasServed.Load() }
+
+// noteRefusedMonitor takes the error value of a refused MonitorStart.
+func (s *Session) noteRefusedMonitor(value string) {
+	isLasting := value != errNotServing.Value && value != errBusy.Value && value != fsm.RefusedOnTrial
+	if l := &s.c.access.listing; isLasting && !l.wasServed.Load() {
+		l.wasServed.Store(len(s.Monitors()) > 0) // a resumed session can have some
+		l.wasRefused.Store(true)
+	}
 }
 
 func (l *listing) close() {
@@ -24,7 +40,7 @@ func (l *listing) close() {
 	}
 }
 
-func (l *Listener) listedAs(c Client) activity.Client {
+func (l *Listener) listedAs(c auth.Client) activity.Client {
 	return activity.Client{Kind: l.kind, Name: c.Name, Configured: c.Setup != nil}
 }
 
@@ -32,7 +48,7 @@ func (l *Listener) listedAs(c Client) activity.Client {
 func (c *Conn) list() {
 	c.access.listing.close()
 	_, viaProxy := socketOf(c.nc)
-	from := activity.Origin{Peer: c.slot.addr, Listener: c.l.place.Name, Proxied: viaProxy, Silent: c.seemsGone}
+	from := activity.Origin{Peer: c.slot.addr, Listener: c.l.place.Name, Proxied: viaProxy, Silent: c.seemsGone, Unmonitored: c.access.listing.isUnmonitored}
 	c.access.listing.end = c.l.d.Activity.Open(c.l.listedAs(c.client), from, nil)
 }
 
@@ -58,8 +74,8 @@ func (c *Conn) Recorder() activity.Recorder {
 	who := c.access.listing.client.Load()
 	if who == nil { // before the TLS handshake, only its address is known
 		from, _ := netip.ParseAddrPort(c.slot.addr)
-		peer := Peer{Listener: c.l.place.Name, Address: from.Addr().Unmap()}
-		who = new(c.l.listedAs(Recognise(c.l.d.Replica.View(), c.l.known, peer)))
+		peer := auth.Peer{Listener: c.l.place.Name, Address: from.Addr().Unmap()}
+		who = new(c.l.listedAs(auth.Recognise(c.l.d.Replica.View(), c.l.known, peer)))
 	}
 	return activity.Recorder{Register: c.l.d.Activity, Client: *who, Peer: c.slot.addr, Listener: c.l.place.Name, Switch: c.l.place.Switch}
 }

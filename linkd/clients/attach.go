@@ -9,9 +9,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients/internal/attachment"
-	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/replica"
 	"github.com/holdline/holdline/linkd/internal/stored"
-	"github.com/holdline/holdline/linkd/replica"
 )
 
 // This file carries out the actions of package attachment.

@@ -1,150 +1,32 @@
 package clients
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
-// Each listener translates a client's request into an fsmpb.Request, and Client.authorise decides it. A
-// decision depends on the client's block and the request's switch, and never on the client's protocol.
+// Traits returns the traits of the protocol of the listener's switch.
+func (c *Conn) Traits() auth.Traits { return c.l.d.Protocols.Of(c.View(), c.l.place.Switch) }
 
-// need is the right that a request needs, and the objects for which it needs it.
-type need struct {
-	right   Right
-	objects []Object
-}
-
-// MayRequest returns the refusal if the client may not send a request to a switch, or nil. A refusal
-// without a text means that the request's call or connection does not exist.
-func (c Client) MayRequest(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
-	_, refusal := c.authorise(v, sw, r, c.needOf(v, sw, r))
-	return refusal
-}
-
-// authorise applies every rule to a request. reason labels a refusal in the node log and the metrics.
-func (c Client) authorise(v *fsm.State, sw string, r *fsmpb.Request, n need) (reason string, refusal *fsm.Refusal) {
-	if refusal := c.MayDial(v, sw, r); refusal != nil {
-		return "destinations", refusal
-	}
-	if refusal := c.MayJoin(v, sw, r); refusal != nil {
-		return "groups", refusal
-	}
-	if refusal := c.May(v, sw, n.right, n.objects...); refusal != nil {
-		return reasonOf(n.right, refusal), refusal
-	}
-	return "dns", c.mayClear(v, sw, r, n.objects)
-}
-
-// reasonOf returns the reason for a refusal of May: the missing right, or else the setting dns.
-func reasonOf(r Right, refusal *fsm.Refusal) string {
-	if refusal != nil && refusal.Value == "securityViolation" {
-		return string(r)
-	}
-	return "dns"
-}
-
-func (c Client) needOf(v *fsm.State, sw string, r *fsmpb.Request) need {
-	n := need{c.rightFor(v, sw, r), ObjectsOn(v, sw, r)}
-	if n.right.overhears() && r.Destination != "" {
-		n.objects = append(n.objects, Object{Device: r.Destination})
-	}
-	if n.right == MayListen || r.Service == fsmpb.Service_RECORD_MESSAGE || r.Service == fsmpb.Service_RESUME_RECORDING {
-		n.objects = append(n.objects, overheard(v, sw, r.First)...)
-	}
-	return n
-}
-
-func (c Client) rightFor(v *fsm.State, sw string, r *fsmpb.Request) Right {
-	switch r.Service {
-	case fsmpb.Service_RECORD_MESSAGE, fsmpb.Service_SUSPEND_RECORDING, fsmpb.Service_RESUME_RECORDING, fsmpb.Service_STOP_RECORDING:
-		return MayRecord
-	case fsmpb.Service_SINGLE_STEP_CONFERENCE: // Asterisk and BroadWorks do it by listening in, even if it is active
-		if v.Emulates(sw) {
-			return MayListen
-		}
-	case fsmpb.Service_PLAY_MESSAGE, fsmpb.Service_STOP_PLAYING, fsmpb.Service_ASSOCIATE_DATA:
-		if atRoutePoint(v, sw, r.First) && c.May(v, sw, MayRoute) == nil {
-			return MayRoute
-		}
-	}
-	return MayControl
-}
-
-func atRoutePoint(v *fsm.State, sw string, x *fsmpb.Conn) bool {
-	d, _ := v.Device(sw, x.GetDevice())
-	return d.GetKind() == fsmpb.DeviceKind_ROUTE_POINT
-}
-
-// ObjectsOn lists the objects of a switch for which a request needs its right.
-func ObjectsOn(v *fsm.State, sw string, r *fsmpb.Request) []Object {
-	all := objects(r)
-	if guest, ok := v.Device(sw, r.AgentId); ok && r.Service == fsmpb.Service_SET_AGENT_STATE && v.Emulates(sw) {
-		all = append(all, Object{Device: guest.Id}) // hot desking changes that user too
-	}
-	return all
-}
-
-// mayClear refuses a ClearCall of a call that would continue at another DN if the client's DNs left it.
-func (c Client) mayClear(v *fsm.State, sw string, r *fsmpb.Request, objects []Object) *fsm.Refusal {
-	clears := r.Service == fsmpb.Service_CLEAR_CALL || r.GetRelay().GetName() == (*csta.ClearCall)(nil).Name()
-	if !clears || len(c.Setup.GetDns()) == 0 {
-		return nil
-	}
-	isOwn := func(x *fsmpb.Connection) bool { return Covers(v, sw, c.Setup.Dns, x.Device) }
-	isDN := func(x *fsmpb.Connection) bool {
-		d, ok := v.Device(sw, x.Device)
-		return ok && d.Kind != fsmpb.DeviceKind_TRUNK
-	}
-	for _, call := range callsOf(v, sw, objects...) {
-		others := slices.DeleteFunc(slices.Clone(call.Connections), isOwn)
-		if len(others) > 1 && slices.ContainsFunc(others, isDN) {
-			text := fmt.Sprintf("%s may not clear call %d, which continues at a DN outside its dns: clear its own connection instead", c.Name, call.Id)
-			return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: text}
-		}
-	}
-	return nil
-}
-
-// callsOf returns the live calls of some objects. An object with only a device has all of that device's.
-func callsOf(v *fsm.State, sw string, objects ...Object) (calls []*fsm.Call) {
-	var ids []uint64
-	for _, o := range objects {
-		if relayed, ok := v.RelayedCall(o.Call); ok {
-			ids = append(ids, relayed.Model)
-		}
-		if d, ok := v.Device(sw, o.Device); ok && o.Call == 0 {
-			ids = append(ids, d.Calls...)
-		}
-		ids = append(ids, o.Call)
-	}
-	for _, id := range ids {
-		if call, ok := v.Call(id); ok && !slices.Contains(calls, call) {
-			calls = append(calls, call)
-		}
-	}
-	return calls
-}
-
-// RightFor is the right that a request to the switch needs.
-func (c *Conn) RightFor(r *fsmpb.Request) Right {
-	return c.client.rightFor(c.View(), c.l.place.Switch, r)
+// RightFor returns the right that a request to the switch needs.
+func (c *Conn) RightFor(r *fsmpb.Request) auth.Right {
+	return c.client.RightFor(c.View(), c.l.place.Switch, r)
 }
 
 // AtRoutePoint reports whether a connection is a route point's.
-func (c *Conn) AtRoutePoint(x *fsmpb.Conn) bool { return atRoutePoint(c.View(), c.l.place.Switch, x) }
+func (c *Conn) AtRoutePoint(x *fsmpb.Conn) bool {
+	return auth.AtRoutePoint(c.View(), c.l.place.Switch, x)
+}
 
 // AllowRequest returns the reason why the client may not send a request that needs a right for some objects,
 // or nil. It adds the listener's scope to the client's rights, and marks the request if it must be audited.
-func (c *Conn) AllowRequest(r *fsmpb.Request, right Right, objects ...Object) error {
-	r.Audited = right.overhears()
+func (c *Conn) AllowRequest(r *fsmpb.Request, right auth.Right, objects ...auth.Object) error {
+	r.Audited = right.Overhears()
 	if refusal := c.outOfScope(right, objects); refusal != nil {
 		return c.deny("dns", refusal)
 	}
-	return c.deny(c.client.authorise(c.View(), c.l.place.Switch, r, need{right, objects}))
+	return c.deny(c.client.Authorise(c.View(), c.l.place.Switch, c.Traits(), r, auth.Need{Right: right, Objects: objects}))
 }
 
 // deny returns a refusal, which may be nil, as an error. It counts and logs one for want of a right.
@@ -156,4 +38,47 @@ func (c *Conn) deny(reason string, refusal *fsm.Refusal) error {
 		c.l.refuse(c, reason, refusal.Text)
 	}
 	return refusal
+}
+
+// AllowGroup returns the reason why the client may not join the queue that a request names, or nil.
+func (c *Conn) AllowGroup(r *fsmpb.Request) error {
+	return c.deny("groups", c.client.MayJoin(c.View(), c.l.place.Switch, c.Traits(), r))
+}
+
+// allow returns the refusal if the client lacks a right for one of the objects, and logs and counts it.
+func (c *Conn) allow(r auth.Right, objects ...auth.Object) error {
+	refusal := c.allowed(r, objects...)
+	return c.deny(auth.ReasonOf(r, refusal), refusal)
+}
+
+// allowed is allow without the log and the counter. A refusal without a text means that the object does not exist.
+func (c *Conn) allowed(r auth.Right, objects ...auth.Object) *fsm.Refusal {
+	if refusal := c.outOfScope(r, objects); refusal != nil {
+		return refusal
+	}
+	return c.client.May(c.View(), c.l.place.Switch, r, objects...)
+}
+
+// authoriseCommand returns the reason why the client may not send a command, or nil.
+func (c *Conn) authoriseCommand(ask *fsmpb.ClientCommand) error {
+	switch b := ask.Body.(type) {
+	case *fsmpb.ClientCommand_StartMonitor:
+		return c.allow(auth.MayMonitor, auth.Object{Call: b.StartMonitor.Call, Device: b.StartMonitor.Device})
+	case *fsmpb.ClientCommand_StopMonitor, *fsmpb.ClientCommand_ChangeFilter:
+		return c.allow(auth.MayMonitor)
+	case *fsmpb.ClientCommand_Request:
+		n := c.client.NeedOf(c.View(), c.l.place.Switch, b.Request)
+		return c.AllowRequest(b.Request, n.Right, n.Objects...)
+	case *fsmpb.ClientCommand_SetCallData:
+		x := b.SetCallData.GetConnection()
+		return c.allow(auth.MayControl, auth.Object{Call: x.GetCall(), Device: x.GetDevice()})
+	case *fsmpb.ClientCommand_RegisterRouter:
+		return c.allow(auth.MayRoute, auth.Object{Device: b.RegisterRouter.Device})
+	case *fsmpb.ClientCommand_CancelRouter, *fsmpb.ClientCommand_RouteAnswer:
+		if err := c.allow(auth.MayRoute); err != nil { // Its route points were checked when it registered.
+			return err
+		}
+		return c.deny("destinations", c.client.MayCall(c.View(), c.l.place.Switch, ask.GetRouteAnswer().GetDestination()))
+	}
+	return &fsm.Refusal{Category: "operation", Value: "serviceNotSupported"}
 }

@@ -52,7 +52,7 @@ func TestFlushedPositionsWaitForEachDebt(t *testing.T) {
 				expect := func(when string, want fsm.Position) {
 					c.mark()
 					c.Flush()
-					c.confirmations.waive()
+					c.confirmations.read = c.confirmations.sent
 					delivered, _ := c.out.Delivered()
 					confirmed, _, _ := c.confirmations.state()
 					if delivered != want || confirmed != want {

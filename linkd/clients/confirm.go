@@ -106,13 +106,6 @@ func (k *confirmations) catchUp() {
 	}
 }
 
-// waive takes everything that was sent as read.
-func (k *confirmations) waive() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.read = k.sent
-}
-
 func (k *confirmations) await(invoke uint32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -10,10 +10,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/internal/ledger"
 	"github.com/holdline/holdline/linkd/clients/internal/liveness"
-	"github.com/holdline/holdline/linkd/trace"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 )
 
 // Conn is one client's connection. It has three goroutines: the reader (inbox.go), the writer (outbox.go)
@@ -30,7 +31,7 @@ type Conn struct {
 	ReplayMargin time.Duration // acknowledged events are replayed for this long: a reset may discard them
 
 	// The dialect uses these within the loop.
-	Peer    Peer
+	Peer    auth.Peer
 	Switch  SwitchStatus
 	Session Session
 	Out     []byte // the output of the next Flush; only append to it
@@ -51,7 +52,7 @@ type Conn struct {
 	confirmations confirmations
 
 	// Only the loop uses these.
-	client   Client // a change of its Identity ends a connection that has a session
+	client   auth.Client // a change of its Identity ends a connection that has a session
 	feed     feedReader
 	replay   *replay // nil unless the ledger owes a replay; the feed waits for it
 	batch    batch
@@ -83,7 +84,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 	c := &Conn{
 		Log: l.log.With("peer", addr), Count: l.count, Trace: l.d.Trace.Client(l.said, l.place.Switch, addr),
 		Peer: l.peerOf(nc), Switch: SwitchStatus{l: l}, l: l, nc: nc,
-		slot:  slot{addr: addr, host: crowd.Host(addr), evicted: make(chan struct{})},
+		slot:  slot{addr: addr, host: connlimit.Host(addr), evicted: make(chan struct{})},
 		tasks: newTasks(ctx),
 		in:    inbox{messages: make(chan any), opened: time.Now()},
 		out:   newOutbox(nc, l.o.WriteTimeout, l.d.Backlog),

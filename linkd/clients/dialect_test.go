@@ -14,7 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -29,7 +30,7 @@ func (l lines) Message(m any) {
 		l.say("ask: dnd DEVICE")
 		return
 	}
-	l.Fresh(Object{Device: device}, []string{device}, func(v *fsm.State) {
+	l.Fresh(auth.Object{Device: device}, []string{device}, func(v *fsm.State) {
 		if d, ok := v.Device("pbx", device); ok {
 			l.say(d.Dnd)
 		} else {
@@ -60,10 +61,10 @@ func (h here) LeaderKnown() bool        { return true }
 func (h here) Live() bool               { return true }
 
 // served has a node serve a dialect, and gives what a client is answered with.
-func served(t *testing.T, f *features, dialect func(*Conn) Dialect, known ...Known) (ask func(string) string) {
+func served(t *testing.T, f *features, dialect func(*Conn) Dialect, known ...auth.Known) (ask func(string) string) {
 	t.Helper()
 	l, err := New("lines", Place{Name: "desk", Switch: "pbx"}, ServeLeader, Options{MaxClients: 1, MaxPerAddress: 1, QueueRecords: 1000, QueueBytes: 1 << 20, WriteTimeout: time.Second}, Deps{
-		Replica: here{f}, Role: here{f}, Known: known, Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Pressure: NewPressure(nil, nil), Backlog: NewBacklog(), Logger: hclog.NewNullLogger(),
+		Replica: here{f}, Role: here{f}, Known: known, Notices: connlimit.NewNotices(16), Metrics: prometheus.NewRegistry(), Pressure: NewPressure(nil, nil), Backlog: NewBacklog(), Logger: hclog.NewNullLogger(),
 	}, nil, dialect)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +129,7 @@ func TestRightsOfCallDataAndEverything(t *testing.T) {
 		"set": set(""), "set as 1001": set("1001"),
 		"everything": {Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: &fsmpb.StartMonitor{Type: fsmpb.MonitorType_EVERYTHING}}},
 	}
-	local := Known{Name: "desk", Addresses: []string{"127.0.0.1"}}
+	local := auth.Known{Name: "desk", Addresses: []string{"127.0.0.1"}}
 	for name, x := range map[string]struct {
 		may, dns []string
 		allowed  string // of them

@@ -1,6 +1,6 @@
 // Package clients serves CTI clients of any protocol. It accepts their connections, attaches each to its
 // session, commits its requests to the Raft log, and delivers events and responses in the order of the
-// feed. A Dialect adds one protocol's messages.
+// feed. A Dialect adds one protocol's messages, and package auth decides what a client may do.
 //
 // Each connection has one loop (loop.go), which carries out the decisions of three pure packages:
 //

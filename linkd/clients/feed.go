@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
 const (
@@ -212,7 +213,7 @@ func (c *Conn) sendRouting(r *fsm.Record) {
 	if route := r.GetRoute().GetRoute(); len(route.GetMonitoring()) > 0 {
 		point = route.Device
 	}
-	if point == "" || c.allowed(MayRoute, Object{Device: point}) == nil {
+	if point == "" || c.allowed(auth.MayRoute, auth.Object{Device: point}) == nil {
 		c.dialect.Notice(r)
 	}
 }

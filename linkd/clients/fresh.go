@@ -7,13 +7,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/replica"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/cluster/replica"
 )
 
 // Fresh is Present after a resync of those devices that are unverified. It calls refused instead if the client
 // may not monitor the object, the resync is rejected, or the switch does not confirm calls that it may have forgotten.
-func (c *Conn) Fresh(about Object, devices []string, respond func(*fsm.State), refused func(error)) {
-	if err := c.allow(MayMonitor, about); err != nil {
+func (c *Conn) Fresh(about auth.Object, devices []string, respond func(*fsm.State), refused func(error)) {
+	if err := c.allow(auth.MayMonitor, about); err != nil {
 		refused(err)
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 )
 
@@ -32,10 +31,6 @@ func (c *Conn) keepAlive(now time.Time) {
 
 // probe requests the confirmation of events when that is due.
 func (c *Conn) probe(now time.Time) {
-	if c.View().Level() < fsm.LevelConfirmed {
-		c.confirmations.waive()
-		return
-	}
 	_, unconfirmed, responses := c.confirmations.state()
 	responded := c.liveness.Responded(responses)
 	if responded && c.Session.reports != nil {

@@ -9,14 +9,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/replica"
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/cluster/replica"
 	"google.golang.org/protobuf/proto"
 )
 
 // A second connection of one name may be a client that has reconnected, or another T-Server on the same
 // host. So it takes a free session. If all are held, it challenges their holders: a live client keeps its
-// session, and the new one gets its own. The state machine decides (fsm/internal/sessions).
+// session, and the new one gets its own. The state machine decides (fsm/internal/clients/sessions).
 
 // The waits for a challenged holder. A T-Server that starts hundreds of monitors on a busy host may take over
 // a second to respond, and must not lose its session for that.
@@ -141,10 +141,6 @@ func (l *Listener) endOf(ctx context.Context, s *fsm.Session) holderEnd {
 	switch {
 	case l.d.Excluded != nil && l.d.Excluded(brief, s.Node):
 		return nodeLost
-	case l.d.Replica.View().Level() < fsm.LevelOneReplayRule:
-		if l.d.Nodes.Vital(brief, s.Node) == crash.Ended {
-			return nodeLost
-		}
 	case l.d.Nodes.Vital(ctx, s.Node) != crash.Alive:
 		end = nodeLost
 	case l.endedService(ctx, s):

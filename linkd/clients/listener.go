@@ -13,13 +13,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/activity"
-	"github.com/holdline/holdline/linkd/internal/vault"
-	"github.com/holdline/holdline/linkd/proposer"
-	"github.com/holdline/holdline/linkd/trace"
-	"github.com/holdline/holdline/transport/crowd"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
+	"github.com/holdline/holdline/linkd/internal/secret"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/transport/lib/connlimit"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -33,20 +34,22 @@ type Deps struct {
 	Replica  Replica
 	Role     Role
 	Nodes    Nodes
-	Known    []Known // clients that this node's file names
+	Known    []auth.Known // clients that this node's file names
 	Progress *Progress
-	Gaps     *Gaps          // of all listeners of the node
-	Backlog  *Backlog       // the same
-	Turns    Turns          // the same; may be nil
-	Notices  *crowd.Notices // of peers that were refused
+	Gaps     *Gaps              // of all listeners of the node
+	Backlog  *Backlog           // the same
+	Turns    Turns              // the same; may be nil
+	Notices  *connlimit.Notices // of peers that were refused
 	Metrics  prometheus.Registerer
 	Pressure *Pressure
 	Failover *failover.Recorder // keeps the trace of a takeover
+	// Protocols has the traits of the link protocols that authorisation needs.
+	Protocols auth.Protocols
 	// Forgets tells whether a switch of a protocol may lose calls without a word: it is asked
 	// for each snapshot.
 	Forgets func(protocol string) bool
-	Vault   *vault.Vault // has the secret values of relayed messages; may be nil
-	Trace   *trace.Ring  // keeps what is said; may be nil
+	Vault   *secret.Vault // has the secret values of relayed messages; may be nil
+	Trace   *trace.Ring   // keeps what is said; may be nil
 	Logger  hclog.Logger
 	// Excluded reports whether the majority goes on without a silent node. May be nil.
 	Excluded func(ctx context.Context, node string) bool
@@ -190,8 +193,8 @@ func (l *Listener) refuse(c *Conn, reason, why string) {
 }
 
 // peerOf returns what is known of a peer before its first message.
-func (l *Listener) peerOf(nc net.Conn) Peer {
-	p := Peer{Listener: l.place.Name, Switch: l.place.Switch}
+func (l *Listener) peerOf(nc net.Conn) auth.Peer {
+	p := auth.Peer{Listener: l.place.Name, Switch: l.place.Switch}
 	if a, err := netip.ParseAddrPort(nc.RemoteAddr().String()); err == nil {
 		p.Address = a.Addr().Unmap()
 	}

@@ -18,7 +18,7 @@ const (
 // switch's link had no gap, so the loss goes into the alarm history.
 func (c *Conn) messagesLost(reason string) {
 	c.Session.joinProgress()
-	if r := c.Session.reports; r != nil && c.View().Level() >= fsm.LevelGapList {
+	if r := c.Session.reports; r != nil {
 		r.lost(reason)
 	}
 	c.ledger.OweLoss(reason)

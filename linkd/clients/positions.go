@@ -32,7 +32,7 @@ func (c *Conn) reportSent(n int, onlyEvents bool) {
 // resumesFromConfirmed reports whether the client has shown that it confirms, and would resume from its
 // confirmed position however the connection ended.
 func (c *Conn) resumesFromConfirmed() bool {
-	return c.probesEvents() && c.confirmations.responds() && c.View().Level() >= fsm.LevelOneReplayRule
+	return c.probesEvents() && c.confirmations.responds()
 }
 
 // needsPromptPositions reports whether more than the start of the events' replay depends on the positions.
@@ -74,8 +74,6 @@ func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
 	_, secured := c.nc.(*tls.Conn)
 	_, viaProxy := socketOf(c.nc)
 	switch {
-	case c.View().Level() < fsm.LevelConfirmed:
-		p.delivered, p.confirmed = acknowledged, acknowledged
 	case !c.Unasking || viaProxy:
 	case !secured && errors.Is(c.in.err, ErrGone):
 		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
 )
 
 // The schedule of the commits. One command has the positions of all clients of a node.

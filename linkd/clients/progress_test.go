@@ -13,7 +13,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
 )
 
 // book is a log that writes proposals down.

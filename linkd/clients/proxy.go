@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/internal/proxied"
 )
 
@@ -22,7 +23,7 @@ func (p *Proxies) Wrap(l net.Listener, rejected func(peer string, err error)) ne
 		return l
 	}
 	return proxied.Listen(l, func(peer netip.Addr) bool {
-		return slices.ContainsFunc(p.From, func(from string) bool { return within(peer, from) >= 0 })
+		return slices.ContainsFunc(p.From, func(from string) bool { return auth.MatchPrefix(peer, from) >= 0 })
 	}, rejected)
 }
 

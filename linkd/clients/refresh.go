@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/replica"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/cluster/replica"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // A T-Server validates its calls with snapshots. If the switch can forget calls without an event, the

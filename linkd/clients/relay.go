@@ -7,8 +7,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/vault"
-	"github.com/holdline/holdline/linkd/secret"
+
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/internal/secret"
 )
 
 // Relayer is a Dialect that speaks the protocol of relayed switches. Its Tell gets each device's
@@ -31,23 +32,13 @@ func (c *Conn) Relayed() bool {
 }
 
 // Local reports whether a device is within the listener's scope.
-func (c *Conn) Local(device string) bool { return c.outside(MayControl, Object{Device: device}) == nil }
+func (c *Conn) Local(device string) bool {
+	return c.outside(auth.MayControl, auth.Object{Device: device}) == nil
+}
 
 // Backlogged reports whether so many of the client's requests wait for the switch that it should
 // get without the switch what it can.
 func (s *Session) Backlogged() bool { return s.requests.work >= maxRequests/4 }
-
-// Allow reports why the client may not do something with all of some objects; nil: it may.
-// Without objects it needs the right for the whole switch.
-func (c *Conn) Allow(r Right, objects ...Object) error {
-	if len(objects) == 0 {
-		objects = []Object{{}}
-	}
-	return c.allow(r, objects...)
-}
-
-// Objects are what a request that the model knows acts on, with the error value for each.
-func Objects(r *fsmpb.Request) []Object { return objects(r) }
 
 // Relay sends a client's message to the switch; body travels beside the log. The dialect has
 // called AllowRequest for all that the message acts on.
@@ -64,7 +55,7 @@ func (s *Session) Relay(m Command, body []byte) {
 func (c *Conn) receives(k *fsmpb.RelayedMessage) bool {
 	owners := k.Message.GetSessions()
 	return c.relayer != nil && c.Session.attachment.IsActive() &&
-		(slices.Contains(owners, c.Session.ID) || len(owners) == 0 && c.allowed(MayControl, Object{}) == nil)
+		(slices.Contains(owners, c.Session.ID) || len(owners) == 0 && c.allowed(auth.MayControl, auth.Object{}) == nil)
 }
 
 // Secrets returns the secret values of a relayed message; nil if it has none or they are gone.
@@ -100,7 +91,7 @@ func (c *Conn) awaitsSecret(r *fsm.Record) bool {
 		return false
 	}
 	c.feed.secret = secretFetch{last: ref, waiting: true}
-	c.Task(vault.FetchLimit, func(ctx context.Context) func() {
+	c.Task(secret.FetchLimit, func(ctx context.Context) func() {
 		c.l.d.Vault.Fetch(ctx, ref)
 		return func() { c.feed.secret.waiting = false }
 	})

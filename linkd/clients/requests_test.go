@@ -11,7 +11,7 @@ func TestRequestCountsAsWorkUntilItsOnlyResponse(t *testing.T) {
 	var q requests
 	start := time.Unix(1000, 0)
 	for i := range uint32(4) {
-		q.enqueue(Command{Request: Request{Invoke: i, Work: true, submitted: start.Add(time.Duration(i) * time.Second)}})
+		q.enqueue(Command{Invoke: i, Work: true, submitted: start.Add(time.Duration(i) * time.Second)})
 	}
 	for ordinal := range uint64(3) {
 		q.await(ordinal, q.dequeue().Request)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -58,7 +59,7 @@ func (c *Conn) HearsDevice(v *fsm.State, d *fsm.Device) bool {
 }
 
 // outOfScope returns the refusal if one of some objects is beyond the listener's scope, or nil.
-func (c *Conn) outOfScope(r Right, objects []Object) *fsm.Refusal {
+func (c *Conn) outOfScope(r auth.Right, objects []auth.Object) *fsm.Refusal {
 	for _, o := range objects {
 		if refusal := c.outside(r, o); refusal != nil {
 			return refusal
@@ -69,7 +70,7 @@ func (c *Conn) outOfScope(r Right, objects []Object) *fsm.Refusal {
 
 // outside says why something is beyond the listener's scope; nil: it isn't. Any device may be
 // monitored: it may come to this site.
-func (c *Conn) outside(r Right, o Object) *fsm.Refusal {
+func (c *Conn) outside(r auth.Right, o auth.Object) *fsm.Refusal {
 	if c.l.o.Scope != LocalScope {
 		return nil
 	}
@@ -78,10 +79,10 @@ func (c *Conn) outside(r Right, o Object) *fsm.Refusal {
 		return &fsm.Refusal{Category: "operation", Value: "invalidCallID"}
 	}
 	d, ok := v.Device(c.l.place.Switch, o.Device)
-	if !ok || r == MayMonitor || o.Call != 0 || v.SiteOf(d) == c.l.d.Site {
+	if !ok || r == auth.MayMonitor || o.Call != 0 || v.SiteOf(d) == c.l.d.Site {
 		return nil
 	}
-	return &fsm.Refusal{Category: "operation", Value: cmp.Or(o.denied, "privilegeViolationSpecifiedDevice"), Text: fmt.Sprintf("%s is at site %q, but this listener serves only %s", d.Id, v.SiteOf(d), c.l.d.Site)}
+	return &fsm.Refusal{Category: "operation", Value: cmp.Or(o.Denial, "privilegeViolationSpecifiedDevice"), Text: fmt.Sprintf("%s is at site %q, but this listener serves only %s", d.Id, v.SiteOf(d), c.l.d.Site)}
 }
 
 // sendServiceState tells a client that began to monitor a device that it is out of service here: clients

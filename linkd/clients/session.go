@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients/internal/attachment"
-	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
 )
 
 // Session is a connection's view of its client's session, which is replicated and outlives the connection.

@@ -7,8 +7,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/internal/liveness"
-	"github.com/holdline/holdline/linkd/secret"
+	"github.com/holdline/holdline/linkd/internal/secret"
 )
 
 // This file takes a request from the dialect into the Raft log. replies.go takes its outcome back.
@@ -29,11 +30,14 @@ var (
 
 // Admit returns the reason why a request that needs a right is rejected now, or nil. reads means that the
 // request changes nothing.
-func (s *Session) Admit(r Right, reads bool) error {
+func (s *Session) Admit(r auth.Right, reads bool) error {
 	if err := s.c.Admit(); err != nil {
 		return err
 	}
 	if err := s.c.allow(r); err != nil {
+		if r == auth.MayMonitor && !reads {
+			s.noteRefusedMonitor("")
+		}
 		return err
 	}
 	if s.requests.work+s.queries+len(s.c.feed.atEnd) >= maxRequests {
@@ -43,11 +47,11 @@ func (s *Session) Admit(r Right, reads bool) error {
 	switch {
 	case reads:
 		work = Reading
-	case r == MayMonitor: // see admission
+	case r == auth.MayMonitor: // see admission
 		return nil
 	case s.ID == 0 && !s.Attached():
 		work = Attaching
-	case r == MayRoute: // a router does not repeat its choice, so the caller would wait for the default route
+	case r == auth.MayRoute: // a router does not repeat its choice, so the caller would wait for the default route
 		return nil
 	}
 	if s.c.l.d.Pressure.Refuses(work) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/clients/internal/liveness"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // TLS are the PEM files with which a listener speaks TLS. Changed files are read again at

@@ -2,7 +2,7 @@ package clients
 
 import (
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 )
 
 // outputTrace is how much of Conn.Out the trace has. Most events are traced as their feed positions, which

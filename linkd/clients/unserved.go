@@ -34,19 +34,9 @@ func (s *Session) noteMonitorStart(m *Command) {
 	}
 }
 
-// Shed notes that Admit rejected a MonitorStart for a device.
-//
-// Deprecated: Admit rejects no MonitorStart for overload.
-func (s *Session) Shed(device string, why error) {
-	if errors.Is(why, errBusy) {
-		s.noteOutcome(Request{device: device}, &fsmpb.Reply{Value: errBusy.Value})
-	}
-}
-
 // refuse rejects a request that has not reached the Raft log.
 func (s *Session) refuse(r Request, why error) {
-	var refusal *fsm.Refusal
-	if errors.As(why, &refusal) {
+	if refusal, ok := errors.AsType[*fsm.Refusal](why); ok {
 		s.noteOutcome(r, &fsmpb.Reply{Value: refusal.Value})
 	} else if !errors.Is(why, ErrHeld) {
 		s.noteOutcome(r, &fsmpb.Reply{Value: errNotServing.Value})
@@ -56,6 +46,11 @@ func (s *Session) refuse(r Request, why error) {
 
 // noteOutcome notes the outcome of a request.
 func (s *Session) noteOutcome(r Request, k *fsmpb.Reply) {
+	if k.GetMonitor() != nil || k.GetRouter() != nil {
+		s.c.access.listing.wasServed.Store(true)
+	} else if r.device != "" && k.Value != "" {
+		s.noteRefusedMonitor(k.Value)
+	}
 	u := &s.unserved
 	if r.device == "" || k.Value != errNotServing.Value && k.Value != errBusy.Value || len(u.devices) >= maxUnserved {
 		return

@@ -1,9 +1,9 @@
 package config
 
-import "github.com/holdline/holdline/linkd/links/amilink"
+import "github.com/holdline/holdline/linkd/drivers/asterisk"
 
 // Asterisk returns the block of an Asterisk; nil for any other switch.
-func (s *Switch) Asterisk() *amilink.Settings {
-	own, _ := s.block().(*amilink.Settings)
+func (s *Switch) Asterisk() *asterisk.Settings {
+	own, _ := s.block().(*asterisk.Settings)
 	return own
 }

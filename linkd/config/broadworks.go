@@ -1,9 +1,9 @@
 package config
 
-import "github.com/holdline/holdline/linkd/links/xsilink"
+import "github.com/holdline/holdline/linkd/drivers/broadworks"
 
 // BroadWorks returns the block of a BroadWorks; nil for any other switch.
-func (s *Switch) BroadWorks() *xsilink.Settings {
-	own, _ := s.block().(*xsilink.Settings)
+func (s *Switch) BroadWorks() *broadworks.Settings {
+	own, _ := s.block().(*broadworks.Settings)
 	return own
 }

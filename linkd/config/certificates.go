@@ -2,16 +2,14 @@ package config
 
 import (
 	"net/url"
-
-	"github.com/holdline/holdline/linkd/internal/servercert"
 )
 
 // ServerCertificates lists the certificates of the https block and the listeners. The tls block's is
 // not among them, because nodes verify it by node ID.
-func (c *Config) ServerCertificates() (all []servercert.Certificate) {
+func (c *Config) ServerCertificates() (all []Certificate) {
 	nodeHost := socketOf(c.Node.RaftAdvertise).host
-	describe := func(block, listen, cert, key string) servercert.Certificate {
-		return servercert.Certificate{Block: block, Cert: cert, Key: key, Host: servercert.AdvertisedHost(listen, nodeHost)}
+	describe := func(block, listen, cert, key string) Certificate {
+		return Certificate{Block: block, Cert: cert, Key: key, Host: AdvertisedHost(listen, nodeHost)}
 	}
 	if h := c.HTTPS; h != nil {
 		all = append(all, describe("https", c.Node.APIListen, h.Cert, h.Key))

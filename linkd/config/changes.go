@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // Change is one difference between what there is and what a file wants.
@@ -124,8 +124,11 @@ func orUsual(p reflect.Value) reflect.Value {
 }
 
 func shownAs(f setting.Field) string {
-	if f.Value.Kind() == reflect.String && f.Value.Len() == 0 || f.Value.Kind() == reflect.Slice && f.Value.Len() == 0 {
+	switch kind := f.Value.Kind(); {
+	case kind == reflect.String && f.Value.Len() == 0:
 		return "none"
+	case kind == reflect.Slice && f.Value.Len() == 0:
+		return "unset" // a client without dns or may has every DN and the default rights
 	}
 	return literal(f)
 }

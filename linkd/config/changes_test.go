@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -70,7 +72,7 @@ func TestNumbers(t *testing.T) {
 	s := shared(t, sharedPBX("", "", dns))
 	sw := &s.Switches[0]
 	all := sw.Numbers()
-	sw.SetNumbers(all)
+	sw.SetNumbers(slices.Collect(maps.Values(all)))
 	if len(all) != 14 || len(sw.Ranges) != 3 || len(sw.DNs) != 2 {
 		t.Errorf("%d numbers, ranges %v, DNs %v", len(all), sw.Ranges, sw.DNs)
 	}

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/apps/webhook"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers/cstalink"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // check looks at what concerns more than one setting.
@@ -197,16 +197,16 @@ func (d *decoder) checkProtocol(s *Switch) {
 		case !mine:
 			d.errorf(d.at[f.Value.Interface()], "switch %q has a block %s, but protocol = %q: set protocol = %q, or remove the block", s.Name, f.Name, s.Protocol, f.Name)
 		case f.Value.IsNil():
-			var needs string
+			var needs strings.Builder
 			for _, must := range setting.Fields(reflect.New(f.Value.Type().Elem()).Elem()) {
 				if must.Required {
-					needs += must.Name + ` = "..." `
+					needs.WriteString(must.Name + ` = "..." `)
 				}
 			}
-			d.errorf(d.at[s], "switch %q has protocol = %q: add %s { %s}", s.Name, f.Name, f.Name, needs)
+			d.errorf(d.at[s], "switch %q has protocol = %q: add %s { %s}", s.Name, f.Name, f.Name, needs.String())
 		}
 	}
-	if own, ok := s.block().(driver.Checked); ok {
+	if own, ok := s.block().(driver.SettingsChecker); ok {
 		if field, err := own.Check(); err != nil {
 			d.errorf(d.at[field], "%v", err)
 		}

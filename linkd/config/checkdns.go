@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdline/holdline/linkd/internal/userid"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers/broadworks/xsiusers"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // The cluster stores more than a hand-written file should contain: the API takes any text for
@@ -26,11 +26,13 @@ func storable(name string) bool {
 func (dn DN) Warnings() (all []string) {
 	d := &decoder{lenient: true}
 	for _, f := range setting.Fields(reflect.ValueOf(&dn).Elem()) {
-		texts, _ := f.Value.Interface().([]string)
-		if f.Value.Kind() == reflect.String && f.Value.Len() > 0 {
-			texts = []string{f.Value.String()}
+		switch {
+		case f.Value.IsZero():
+		case f.IsList():
+			d.fit(place{}, f, f.Items(), true)
+		case f.Value.Kind() == reflect.String:
+			d.fit(place{}, f, []string{f.Value.String()}, true)
 		}
-		d.fit(place{}, f, texts, true)
 	}
 	d.checkDN(&dn)
 	for _, w := range d.warnings {
@@ -44,6 +46,49 @@ func (dn DN) Size() int {
 	w := &writer{defaults: make(map[reflect.Type][]setting.Field)}
 	w.block("dn", reflect.ValueOf(&dn).Elem(), "  ")
 	return w.Len()
+}
+
+// MaxSize is a quick upper bound of what the DN adds to an export, in its own block or in a range.
+func (dn DN) MaxSize() int {
+	const (
+		block = len("\n  dn  {\n  }\n") + len("_range") // a range has two DNs or more
+		line  = len("    further_routes = []\n")
+	)
+	size := block + line + maxQuoted(dn.Number)
+	for _, text := range []string{dn.UserID, dn.Site, dn.DefaultRoute, dn.DisplayName} {
+		if text != "" {
+			size += line + maxQuoted(text)
+		}
+	}
+	for _, list := range [][]string{dn.Aliases, dn.OwnerClients, dn.FurtherRoutes, dn.DialledAs} {
+		if len(list) > 0 {
+			size += line
+		}
+		for _, text := range list {
+			size += maxQuoted(text) + len(", ")
+		}
+	}
+	if dn.Kind != "station" {
+		size += line + maxQuoted(dn.Kind)
+	}
+	if dn.ServiceFrom != "switch" {
+		size += line + maxQuoted(dn.ServiceFrom)
+	}
+	if dn.WrapUp != 0 {
+		size += line + maxQuoted(dn.WrapUp.String())
+	}
+	return size
+}
+
+// maxQuoted is an upper bound of the length of Quote's result.
+func maxQuoted(text string) int {
+	size := len(text) + len(`""`)
+	for i := range len(text) {
+		if !isPlain(text[i]) {
+			size += len(`\u0000`) - 1
+		}
+	}
+	return size
 }
 
 // Warnings lists probable mistakes that do not stop a node from starting.
@@ -73,6 +118,9 @@ func (c *Config) Warnings() (all []string) {
 func (d *decoder) checkDN(dn *DN) {
 	if dn.DefaultRoute != "" && dn.Kind != "route_point" {
 		d.doubt(d.at[&dn.DefaultRoute], "dn %q is a %s: default_route is for kind = \"route_point\"", dn.Number, dn.Kind)
+	}
+	if dn.WrapUp != 0 && dn.Kind != "acd" {
+		d.doubt(d.at[&dn.WrapUp], "dn %q is a %s: wrap_up is for kind = \"acd\"", dn.Number, dn.Kind)
 	}
 	if len(dn.FurtherRoutes) > 0 && dn.DefaultRoute == "" {
 		d.doubt(d.at[&dn.FurtherRoutes], "dn %q has further_routes but no default_route: set the first route as default_route", dn.Number)
@@ -109,7 +157,7 @@ func (d *decoder) checkDNs(s *Switch, switches map[string]bool) {
 		}
 		claim(dn.Number, d.at[&dn.Number])
 		if dn.UserID != "" {
-			claim(userid.Alias(dn.UserID), d.at[&dn.UserID])
+			claim(xsiusers.Alias(dn.UserID), d.at[&dn.UserID])
 		}
 		for _, a := range dn.Aliases {
 			claim(a, d.at[&dn.Aliases])

@@ -9,15 +9,16 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/holdline/holdline/linkd/apps/appserver"
+	"github.com/holdline/holdline/linkd/apps/webhook"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/apps/appserver"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/ivr"
-	"github.com/holdline/holdline/linkd/registrar"
-	"github.com/holdline/holdline/linkd/setting"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/linkd/clients/ivr"
+	"github.com/holdline/holdline/linkd/clients/registrar"
+	"github.com/holdline/holdline/linkd/internal/setting"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // Config is a node's whole file. Node, TLS, HTTPS, Cluster, Listeners, Cisco, IVRs, Apps, Webhooks, SIP,
@@ -36,7 +37,7 @@ type Config struct {
 	Webhooks  []webhook.Options       `hcl:"webhook,block"`
 	SIP       []registrar.Options     `hcl:"sip_listener,block"`
 	SIPCheck  *registrar.CheckOptions `hcl:"sip_check,block"`
-	Clients   []clients.Known         `hcl:"client,block"`
+	Clients   []auth.Known            `hcl:"client,block"`
 	Switches  []Switch                `hcl:"switch,block"`
 	Limits    Limits                  `hcl:"limits,block"`
 	Timers    Timers                  `hcl:"timers,block"`
@@ -181,7 +182,8 @@ func load(path string, further ...func(*decoder, *Config)) (*Config, error) {
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	} else if err != nil {
-		return nil, Errors{{path, 1, 1, errors.Unwrap(err).Error()}}
+		at, cause := placeOfError(errors.Unwrap(err))
+		return nil, Errors{{path, int(at.line), int(at.column), cause.Error()}}
 	}
 	return parse(path, src, further...)
 }

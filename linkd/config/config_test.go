@@ -12,16 +12,16 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/holdline/holdline/linkd/apps/appserver"
+	"github.com/holdline/holdline/linkd/apps/webhook"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/apps/appserver"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/ivr"
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/registrar"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/clients/ivr"
+	"github.com/holdline/holdline/linkd/clients/registrar"
+	"github.com/holdline/holdline/linkd/drivers/cstalink"
+	"github.com/holdline/holdline/linkd/internal/setting"
 	"go.uber.org/goleak"
 )
 
@@ -46,24 +46,20 @@ func TestFullFile(t *testing.T) {
 			{ID: "n3", Address: "n3.example:7500"},
 		}},
 		Listeners: []cstaserver.Options{{
-			Place: clients.Place{Name: "north", Address: ":7410", Switch: "pbx"}, Edition: 5, StatusFirst: false, Filter: cstaserver.Wanted, Serve: clients.ServeAny,
-			Options: clients.Options{
-				Resume: clients.Snapshot, Scope: clients.LocalScope, Strangers: clients.RefuseStrangers, SessionLife: 5 * time.Minute, Heartbeat: 0, Misses: 3, MaxClients: 10, MaxPerAddress: 5,
-				QueueRecords: 500, QueueBytes: 1 << 20, WriteTimeout: 2 * time.Second,
-				TLS: &clients.TLS{Cert: "/etc/holdline/csta.pem", Key: "/etc/holdline/csta.key", CA: "/etc/holdline/clients.pem"},
-			},
+			Name: "north", Address: ":7410", Switch: "pbx", Edition: 5, StatusFirst: false, Filter: cstaserver.Wanted, Serve: clients.ServeAny,
+			Resume: clients.Snapshot, Scope: clients.LocalScope, Strangers: clients.RefuseStrangers, SessionLife: 5 * time.Minute, Heartbeat: 0, Misses: 3, MaxClients: 10, MaxPerAddress: 5,
+			QueueRecords: 500, QueueBytes: 1 << 20, WriteTimeout: 2 * time.Second,
+			TLS: &clients.TLS{Cert: "/etc/holdline/csta.pem", Key: "/etc/holdline/csta.key", CA: "/etc/holdline/clients.pem"},
 		}},
 		Cisco: []ciscoserver.Options{{
-			Place: clients.Place{Name: "apps", Address: ":42027", Switch: "pbx"}, ConnectionDeviceID: ciscoserver.PerCall, ReplayMargin: 500 * time.Millisecond,
-			Options: clients.Options{
-				Resume: clients.Replay, Scope: clients.ClusterScope, Strangers: clients.ServeStrangers, SessionLife: 3 * time.Minute, Heartbeat: time.Minute, Misses: 2,
-				MaxClients: 1000, MaxPerAddress: 100, QueueRecords: 20000, QueueBytes: 16 << 20, WriteTimeout: 10 * time.Second,
-			},
+			Name: "apps", Address: ":42027", Switch: "pbx", ConnectionDeviceID: ciscoserver.PerCall, ReplayMargin: 500 * time.Millisecond,
+			Resume: clients.Replay, Scope: clients.ClusterScope, Strangers: clients.ServeStrangers, SessionLife: 3 * time.Minute, Heartbeat: time.Minute, Misses: 2,
+			MaxClients: 1000, MaxPerAddress: 100, QueueRecords: 20000, QueueBytes: 16 << 20, WriteTimeout: 10 * time.Second,
 		}},
 		Apps:     []appserver.Options{},
 		Webhooks: []webhook.Options{},
 		IVRs: []ivr.Options{{
-			Place: clients.Place{Name: "desk", Address: ":7411", Switch: "pbx"}, Strangers: clients.ServeStrangers, MaxConnections: 5000,
+			Name: "desk", Address: ":7411", Switch: "pbx", Strangers: clients.ServeStrangers, MaxConnections: 5000,
 			TLS: &clients.TLS{Cert: "/etc/holdline/ivr.pem", Key: "/etc/holdline/ivr.key", CA: "/etc/holdline/clients.pem"},
 		}},
 		SIP: []registrar.Options{{
@@ -71,19 +67,17 @@ func TestFullFile(t *testing.T) {
 			TLS: &registrar.TLS{Address: ":5071", Cert: "/etc/holdline/sip.pem", Key: "/etc/holdline/sip.key"},
 		}},
 		SIPCheck: &registrar.CheckOptions{Targets: []string{"10.0.4.0/24"}, TimeLimit: time.Second, Keep: 30 * time.Second},
-		Clients: []clients.Known{{
+		Clients: []auth.Known{{
 			Name: "tserver1", Addresses: []string{"10.1.2.3", "10.2.0.0/16", "2001:db8::1"}, Certificates: []string{"ts1.example"}, Applications: []string{"TS1"},
 			May: []string{"monitor", "route"}, DNs: []string{"1000", "0100-0199", "70*"},
 		}},
 		Switches: []Switch{{
 			Name: "pbx", Protocol: "csta", Site: "east", Island: "n9", PeripheralID: 5000, Own: got.Switches[0].Own, MonitorRelease: 0,
-			Settings: links.Settings{
-				Application: "acd", Standby: "cold", RequestsPerSecond: 0, RequestTimeout: 1500 * time.Millisecond,
-				ConnectTimeout: 2 * time.Second, ReconnectMax: 30 * time.Second, ResyncRate: 7,
-				Spares: 2, Failback: "manual", FailbackAfter: 90 * time.Second, RestartDelay: 7 * time.Second,
-				CallGap: 100 * time.Millisecond, DeviceGap: 200 * time.Millisecond, Linger: "forever", StuckCalls: "ignore",
-				MaxOutstanding: 32, HandoverEvents: 65536,
-			},
+			Application: "acd", Standby: "cold", RequestsPerSecond: 0, RequestTimeout: 1500 * time.Millisecond,
+			ConnectTimeout: 2 * time.Second, ReconnectMax: 30 * time.Second, ResyncRate: 7,
+			Spares: 2, Failback: "manual", FailbackAfter: 90 * time.Second, RestartDelay: 7 * time.Second,
+			CallGap: 100 * time.Millisecond, DeviceGap: 200 * time.Millisecond, Linger: "forever", StuckCalls: "ignore",
+			MaxOutstanding: 32, HandoverEvents: 65536,
 			Links: []Link{
 				{Name: "a", Address: "10.9.0.1:1040", Priority: 1},
 				{Name: "b", Address: "[2001:db8::9]:1040", Priority: 2, Disabled: true, Keepalive: "3s", KeepaliveMisses: 4},
@@ -272,8 +266,7 @@ func TestNodeErrors(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			_, err := Parse("x.hcl", []byte(tc.in))
-			var all Errors
-			if !errors.As(err, &all) {
+			if _, ok := errors.AsType[Errors](err); !ok {
 				t.Fatalf("%v is no Errors", err)
 			}
 			if got := err.Error(); got != tc.want {

@@ -4,9 +4,9 @@ import (
 	"reflect"
 
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/profile"
-	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers/cstalink"
+	"github.com/holdline/holdline/linkd/drivers/cstalink/profile"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // CSTA returns a switch's CSTA settings; nil if it speaks another protocol.

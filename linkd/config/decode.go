@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdline/holdline/linkd/internal/profile"
-	"github.com/holdline/holdline/linkd/links/protocols"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers"
+	"github.com/holdline/holdline/linkd/drivers/cstalink/profile"
+	"github.com/holdline/holdline/linkd/internal/setting"
 	"github.com/zclconf/go-cty/cty"
 )
 
@@ -74,6 +74,13 @@ func (b *body) replaces(required setting.Field) func(setting.Field) bool {
 
 // strangers reports what a body must not have.
 func (d *decoder) strangers(b *body, fields []setting.Field, where string) {
+	isStranger := func(a attribute) bool {
+		f := named(fields, a.name)
+		return f.Name == "" || f.Block || f.Label
+	}
+	if len(b.blocks) == 0 && !slices.ContainsFunc(b.attributes, isStranger) {
+		return // as for most DNs
+	}
 	var attrs, blocks []string
 	for _, f := range fields {
 		if f.Block {
@@ -113,7 +120,7 @@ func hint(name string, names []string) string {
 // fresh gives a struct its defaults, and a switch room for what each protocol has of its own.
 func fresh(v reflect.Value) reflect.Value {
 	if s, ok := v.Addr().Interface().(*Switch); ok {
-		s.Own = protocols.All.Settings()
+		s.Own = drivers.All.Settings()
 	}
 	setting.SetDefaults(v)
 	return v

@@ -8,8 +8,8 @@
 // line, file:line:column: what is wrong and what is allowed; all errors of a file are
 // reported at once.
 //
-// The package knows no protocol by name, and reads one file; what that names only for
-// Check and Password. It never knows whether a setting is in force in the
+// The package reads one file. It reads the files named there only on request, as in Check and Password.
+// The package never knows whether a setting is in force in the
 // cluster: switches, links, DNs, limits and timers of a file only seed an empty
 // cluster.
 package config

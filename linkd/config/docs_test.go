@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 const page = "../../docs/reference/configuration.md"

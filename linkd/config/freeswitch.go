@@ -5,13 +5,13 @@ import (
 	"crypto/tls"
 	"net"
 
-	"github.com/holdline/holdline/linkd/links/esllink"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/linkd/drivers/freeswitch"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // FreeSWITCH returns the block of a FreeSWITCH; nil for any other switch.
-func (s *Switch) FreeSWITCH() *esllink.Settings {
-	own, _ := s.block().(*esllink.Settings)
+func (s *Switch) FreeSWITCH() *freeswitch.Settings {
+	own, _ := s.block().(*freeswitch.Settings)
 	return own
 }
 

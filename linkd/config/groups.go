@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
 // GroupWarnings warns of clients that are limited by dns and can yet join any queue. It needs the
@@ -16,7 +16,7 @@ func (s *Shared) GroupWarnings() []string {
 	for _, k := range s.Clients {
 		all = append(all, k.Setup())
 	}
-	condition, remedy := clients.OpenGroups(all, s.queues())
+	condition, remedy := auth.OpenGroups(all, s.queues())
 	if condition == "" || len(s.Switches) == 0 {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (s *Shared) SwitchWarnings() (all []string) {
 	}
 	for _, k := range s.Clients {
 		for _, sw := range k.Switches {
-			if sw != clients.AllSwitches && !slices.Contains(names, sw) {
+			if sw != auth.AllSwitches && !slices.Contains(names, sw) {
 				all = append(all, fmt.Sprintf("client %q lists switch %q, which does not exist%s", k.Name, sw, hint(sw, names)))
 			}
 		}

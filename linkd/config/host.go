@@ -14,8 +14,9 @@ import (
 	"syscall"
 
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/store"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/cluster/store"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // host reports as errors what would keep the node from starting on this host, and as warnings what
@@ -131,7 +132,7 @@ func (d *decoder) checkPorts(c *Config, running bool) {
 // checkAdmission warns of listeners on which no client block of the file can authenticate a client.
 func (d *decoder) checkAdmission(c *Config) {
 	check := func(block string, l *clients.Place, strangers clients.Strangers, t *clients.TLS) {
-		admits := func(k clients.Known) bool {
+		admits := func(k auth.Known) bool {
 			if len(k.Certificates) > 0 {
 				return t != nil && t.CA != ""
 			}
@@ -149,7 +150,7 @@ func (d *decoder) checkAdmission(c *Config) {
 		check("ivr_listener", &l.Place, l.Strangers, l.TLS)
 	}
 	for i := range c.Apps {
-		if l := &c.Apps[i]; !slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 }) {
+		if l := &c.Apps[i]; !slices.ContainsFunc(c.Clients, func(k auth.Known) bool { return len(k.Tokens) > 0 }) {
 			check("app_listener", &l.Place, l.Strangers, l.TLS)
 		}
 	}
@@ -158,7 +159,7 @@ func (d *decoder) checkAdmission(c *Config) {
 // checkTokenTransport warns of tokens that cross the network unencrypted. The file names all clients
 // only until the cluster has formed.
 func (d *decoder) checkTokenTransport(c *Config, hasData bool) {
-	tokens := hasData || c.IsEdge() || slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 })
+	tokens := hasData || c.IsEdge() || slices.ContainsFunc(c.Clients, func(k auth.Known) bool { return len(k.Tokens) > 0 })
 	for i := range c.Apps {
 		if l := &c.Apps[i]; tokens && l.TLS == nil && !ownHost(socketOf(l.Address).host) {
 			d.warnf(d.at[&l.Address], "app_listener %q accepts tokens from other hosts without TLS, so they can be intercepted: add a tls block, or listen on 127.0.0.1", l.Name)

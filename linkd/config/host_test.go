@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/store"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/linkd/cluster/store"
+	"github.com/holdline/holdline/transport/lib/loopback"
 	"github.com/holdline/holdline/transport/raftnet/secret"
 )
 

@@ -5,12 +5,12 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/holdline/holdline/linkd/links/amilink"
-	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/links/protocols"
-	"github.com/holdline/holdline/linkd/links/xsilink"
-	"github.com/holdline/holdline/linkd/setting"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/linkd/drivers"
+	"github.com/holdline/holdline/linkd/drivers/asterisk"
+	"github.com/holdline/holdline/linkd/drivers/broadworks"
+	"github.com/holdline/holdline/linkd/drivers/cstalink"
+	"github.com/holdline/holdline/linkd/internal/setting"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // Ignored is a setting of a switch that is not at its default and has no effect. It is never an
@@ -63,7 +63,10 @@ func (s *Switch) Ignored() (all []Ignored) {
 	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.UserID != "" }); i >= 0 { // one stands for all
 		note(fmt.Sprintf(", dn %q", s.DNs[i].Number), reflect.ValueOf(&s.DNs[i]).Elem(), only("broadworks", "user_id"))
 	}
-	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.Kind == "route_point" }); i >= 0 && protocols.All.Named(string(s.Protocol)).NoRoutePoints {
+	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.WrapUp != 0 }); i >= 0 {
+		note(fmt.Sprintf(", dn %q", s.DNs[i].Number), reflect.ValueOf(&s.DNs[i]).Elem(), only("asterisk", "wrap_up"))
+	}
+	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.Kind == "route_point" }); i >= 0 && drivers.All.Named(string(s.Protocol)).NoRoutePoints {
 		note(fmt.Sprintf(", dn %q", s.DNs[i].Number), reflect.ValueOf(&s.DNs[i]).Elem(), func(name string) *unmet {
 			if name == "kind" {
 				return &unmet{fmt.Sprintf("with protocol = %q, which has no route points", s.Protocol), "remove the DN, or make it a queue"}
@@ -84,7 +87,7 @@ func needs(condition string) *unmet {
 
 // unmetInSwitch tells why a setting of the switch block has no effect; nil: it has.
 func (s *Switch) unmetInSwitch(name string) *unmet {
-	own, softswitch := s.cstaSettings(), protocols.All.Named(string(s.Protocol)).Softswitch
+	own, softswitch := s.cstaSettings(), drivers.All.Named(string(s.Protocol)).Softswitch
 	switch {
 	case s.SeparateServers && slices.Contains([]string{"spares", "failback", "failback_after", "restart_delay"}, name):
 		return &unmet{"with separate_servers, because all servers are read", "remove it"}
@@ -117,7 +120,7 @@ func (s *Switch) unmetForTLS(name string) *unmet {
 	case name != "tls_server_name" && !own.TLS:
 		return needs("tls = true in the switch block")
 	case !s.TLSApplied:
-		return &unmet{"until it is applied with every node at version 0.12 or later, because earlier releases ignored it",
+		return &unmet{"until it is applied again, because the release that stored it ignored it",
 			"check that the links use the switch's TLS port and that its certificate is valid, then run linkctl apply; or remove it"}
 	case name == "tls_key" && own.CertFile == "":
 		return needs("tls_cert")
@@ -134,7 +137,7 @@ func (s *Switch) unmetInBlock(name string) *unmet {
 		return needs("tls = true")
 	case name == "ca_file" && shared && own.CAFile != "":
 		return &unmet{"together with tls_ca", "remove one of them"}
-	case name == "call_audit_rate" && s.block().(*xsilink.Settings).Audit == 0:
+	case name == "call_audit_rate" && s.block().(*broadworks.Settings).Audit == 0:
 		return needs("audit")
 	case name == "hot_standby" && s.Standby != "hot":
 		return needs(`standby = "hot"`)
@@ -145,9 +148,9 @@ func (s *Switch) unmetInBlock(name string) *unmet {
 // blockTLS reports whether the protocol's own block asks for TLS.
 func (s *Switch) blockTLS() bool {
 	switch b := s.block().(type) {
-	case *amilink.Settings:
+	case *asterisk.Settings:
 		return b.TLS
-	case *xsilink.Settings:
+	case *broadworks.Settings:
 		return b.TLS
 	}
 	return false

@@ -2,9 +2,10 @@ package config
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // Limits of a configuration file. They bound the time and memory that a node spends on one.
@@ -46,8 +47,24 @@ func (s *Shared) CheckGrowth(now *Shared) error {
 	if err := CheckDNCount(now.CountDNs(), s.CountDNs()); err != nil {
 		return err
 	}
+	if s.maxSize() <= MaxBytes {
+		return nil
+	}
 	if n := len(s.Write()); n > MaxBytes && n > len(now.Write()) {
 		return fmt.Errorf("the cluster's export would have %d bytes and could not be restored: the limit is %d MiB", n, MaxBytes>>20)
 	}
 	return nil
+}
+
+// maxSize is an upper bound of the length of Write's result. It is quick, because it writes no dn block.
+func (s *Shared) maxSize() (size int) {
+	rest := *s
+	rest.Switches = slices.Clone(s.Switches)
+	for i := range rest.Switches {
+		for _, dn := range rest.Switches[i].DNs {
+			size += dn.MaxSize()
+		}
+		rest.Switches[i].DNs = nil
+	}
+	return size + len(rest.Write())
 }

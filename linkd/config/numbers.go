@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,31 +83,28 @@ func (all sortedRanges) find(number string) *Range {
 	return all[i]
 }
 
-// SetNumbers gives a switch DNs, neighbours that are alike as ranges.
-func (s *Switch) SetNumbers(all map[string]DN) {
+// SetNumbers gives a switch DNs, neighbours that are alike as ranges. It sorts all, in which no number may
+// be twice.
+func (s *Switch) SetNumbers(all []DN) {
 	s.DNs, s.Ranges = nil, nil
-	var run []DN
-	flush := func() {
-		if len(run) > 1 {
-			first := run[0]
-			s.Ranges = append(s.Ranges, Range{From: first.Number, To: run[len(run)-1].Number, Kind: first.Kind, ServiceFrom: first.ServiceFrom, OwnerClients: first.OwnerClients, Site: first.Site})
+	slices.SortFunc(all, func(a, b DN) int { return byNumber(a.Number, b.Number) })
+	for len(all) > 0 {
+		first, n := all[0], 1
+		for n < min(len(all), maxRange) && continues(&all[n-1], &all[n]) {
+			n++
+		}
+		if n > 1 {
+			s.Ranges = append(s.Ranges, Range{From: first.Number, To: all[n-1].Number, Kind: first.Kind, ServiceFrom: first.ServiceFrom, OwnerClients: first.OwnerClients, Site: first.Site})
 		} else {
-			s.DNs = append(s.DNs, run...)
+			s.DNs = append(s.DNs, first)
 		}
-		run = nil
+		all = all[n:]
 	}
-	for _, number := range slices.SortedFunc(maps.Keys(all), byNumber) {
-		d := all[number]
-		plain := len(d.Aliases)+len(d.FurtherRoutes)+len(d.DialledAs) == 0 && d.DefaultRoute == "" && d.UserID == "" && d.DisplayName == ""
-		if n := len(run); n == 0 || n == maxRange || !plain || !alike(run[n-1], d) || !follows(run[n-1].Number, number) {
-			flush()
-		}
-		run = append(run, d)
-		if !plain {
-			flush()
-		}
-	}
-	flush()
+}
+
+// continues reports whether a DN can follow another in a range.
+func continues(a, b *DN) bool {
+	return sameOwnSettings(*a, DN{}) && sameOwnSettings(*b, DN{}) && alike(*a, *b) && follows(a.Number, b.Number)
 }
 
 func alike(a, b DN) bool {
@@ -116,8 +112,11 @@ func alike(a, b DN) bool {
 }
 
 // sameSettings compares two DNs apart from their numbers.
-func sameSettings(a, b DN) bool {
-	return alike(a, b) && sameNames(a, b) && a.DefaultRoute == b.DefaultRoute && slices.Equal(a.FurtherRoutes, b.FurtherRoutes)
+func sameSettings(a, b DN) bool { return alike(a, b) && sameOwnSettings(a, b) }
+
+// sameOwnSettings compares the settings that a range cannot have.
+func sameOwnSettings(a, b DN) bool {
+	return sameNames(a, b) && a.WrapUp == b.WrapUp && a.DefaultRoute == b.DefaultRoute && slices.Equal(a.FurtherRoutes, b.FurtherRoutes)
 }
 
 func sameNames(a, b DN) bool {

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // nodeFiles returns the paths in a switch block that belong to the node, by setting.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/internal/profile"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers/cstalink/profile"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 func switchWith(lines string) (*Shared, error) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/xsilink"
+	"github.com/holdline/holdline/linkd/drivers/broadworks"
 )
 
 // withSwitch is a file whose switch has a body.
@@ -46,7 +46,7 @@ func TestBroadWorks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := c.Switches[0].block().(*xsilink.Settings)
+	b := c.Switches[0].block().(*broadworks.Settings)
 	if b.User != "ctiadmin@pbx.example" || !b.TLS || b.Controller != "holdline" || len(b.Packages) != 2 ||
 		b.Expires != 2*time.Hour || b.Heartbeat != 15*time.Second || b.Audit != 0 {
 		t.Errorf("read %+v", b)
@@ -87,7 +87,7 @@ func TestPassword(t *testing.T) {
 	if got, err := c.Password("bw.2"); got != "of the environment" || err != nil {
 		t.Errorf("%q, %v", got, err)
 	}
-	c.Switches[0].block().(*xsilink.Settings).PasswordFile = file + "x"
+	c.Switches[0].block().(*broadworks.Settings).PasswordFile = file + "x"
 	if _, err := c.Password("bw-1"); err == nil {
 		t.Error("a file that isn't there was read")
 	}

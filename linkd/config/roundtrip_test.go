@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/holdline/holdline/linkd/links/protocols"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // written are a struct's settings as a file has them: all that the log keeps.
@@ -61,7 +61,7 @@ func change(t *testing.T, f setting.Field) {
 // What a file says of a switch comes back from the log's options whole, whatever the
 // switch speaks.
 func TestSettingsSurviveTheLog(t *testing.T) {
-	for _, p := range protocols.All {
+	for _, p := range drivers.All {
 		t.Run(p.Name, func(t *testing.T) {
 			want := Switch{Name: "s"}
 			fields := setting.Fields(fresh(reflect.ValueOf(&want).Elem()))

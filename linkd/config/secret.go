@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/transport/lib/textfile"
 	"github.com/holdline/holdline/transport/raftnet"
-	"github.com/holdline/holdline/transport/textfile"
 )
 
 // SecretVariable is the environment variable that has the cluster's secret, if no file does.
@@ -73,7 +73,7 @@ func PasswordVariable(sw string) string {
 func (c *Config) Password(sw string) (string, error) {
 	block := ""
 	for _, s := range c.Switches {
-		own, ok := s.block().(driver.Guarded)
+		own, ok := s.block().(driver.PasswordSettings)
 		if s.Name != sw || !ok {
 			continue
 		}

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"github.com/holdline/holdline/linkd/links/protocols"
+	"github.com/holdline/holdline/linkd/drivers"
 )
 
 // checkServers checks the setting separate_servers.
@@ -9,7 +9,7 @@ func (d *decoder) checkServers(s *Switch) {
 	at := d.at[&s.SeparateServers]
 	switch {
 	case !s.SeparateServers:
-	case !protocols.All.Named(string(s.Protocol)).Softswitch:
+	case !drivers.All.Named(string(s.Protocol)).Softswitch:
 		d.errorf(at, "switch %q has protocol = %q: separate_servers is for Asterisk and FreeSWITCH", s.Name, s.Protocol)
 	case s.Island != "":
 		d.errorf(at, "switch %q has both separate_servers and island: an island reaches all servers through one node, "+

@@ -4,40 +4,27 @@ import (
 	"context"
 	"reflect"
 
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/apps/appserver"
+	"github.com/holdline/holdline/linkd/apps/webhook"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/apps/appserver"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/ivr"
-	"github.com/holdline/holdline/linkd/registrar"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/clients/ivr"
+	"github.com/holdline/holdline/linkd/clients/registrar"
 )
 
 // Shared is what a file says of that which all nodes have in common. What it doesn't speak of
 // is nil.
 type Shared struct {
-	Clients  []clients.Known `hcl:"client,block"`
-	Switches []Switch        `hcl:"switch,block"`
-	Limits   *Limits         `hcl:"limits,block"`
-	Timers   *Timers         `hcl:"timers,block"`
+	Clients  []auth.Known `hcl:"client,block"`
+	Switches []Switch     `hcl:"switch,block"`
+	Limits   *Limits      `hcl:"limits,block"`
+	Timers   *Timers      `hcl:"timers,block"`
 }
 
 // Shared is what the file says of that which all nodes have in common.
 func (c *Config) Shared() *Shared {
 	return &Shared{Clients: c.Clients, Switches: c.Switches, Limits: &c.Limits, Timers: &c.Timers}
-}
-
-// Stated is Shared without limits and timers that are all as they are without a word on them.
-func (c *Config) Stated() *Shared {
-	s := c.Shared()
-	if c.Limits == setting.Of[Limits](nil) {
-		s.Limits = nil
-	}
-	if c.Timers == setting.Of[Timers](nil) {
-		s.Timers = nil
-	}
-	return s
 }
 
 // nodeFile is a whole file of a node's, of which only Shared counts.

@@ -4,14 +4,15 @@ import (
 	"net"
 	"slices"
 
+	"github.com/holdline/holdline/linkd/apps/webhook"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/linkd/cluster/store"
+	"github.com/holdline/holdline/linkd/drivers/cstalink"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/syslog"
 	"github.com/holdline/holdline/transport/raftnet"
-	"github.com/holdline/holdline/transport/syslog"
 )
 
 // Check is Load that also looks at what the file names: certificates, passwords and
@@ -81,7 +82,7 @@ func (d *decoder) surroundings(c *Config) {
 		}
 		d.checkCSTA(s, (*cstalink.Settings).CheckFiles)
 		d.checkSharedTLSFiles(s)
-		if own, ok := s.block().(driver.Guarded); ok {
+		if own, ok := s.block().(driver.PasswordSettings); ok {
 			_, err := c.Password(s.Name)
 			d.wrong(d.at[own], err)
 		}
@@ -141,7 +142,7 @@ func (d *decoder) surroundings(c *Config) {
 // checkSwitchesExist checks a block's list of switches against the file's, if that has any.
 func (d *decoder) checkSwitchesExist(block, name string, list *[]string, names []string) {
 	for _, sw := range *list {
-		if len(names) > 0 && sw != clients.AllSwitches && !slices.Contains(names, sw) {
+		if len(names) > 0 && sw != auth.AllSwitches && !slices.Contains(names, sw) {
 			d.seedMismatch(d.at[list], "%s %q lists switch %q, which is not in this file%s", block, name, sw, hint(sw, names))
 		}
 	}

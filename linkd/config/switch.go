@@ -8,16 +8,16 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdline/holdline/linkd/drivers"
+	"github.com/holdline/holdline/linkd/internal/setting"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/protocols"
-	"github.com/holdline/holdline/linkd/setting"
 )
 
 // Protocol is what is spoken with a switch.
 type Protocol string
 
 // Choices are the protocols that there are.
-func (Protocol) Choices() []string { return protocols.All.Names() }
+func (Protocol) Choices() []string { return drivers.All.Names() }
 
 // Switch seeds a switch with its links and DNs.
 type Switch struct {
@@ -92,6 +92,8 @@ type DN struct {
 	FurtherRoutes []string `hcl:"further_routes" form:"dn"`
 	DialledAs     []string `hcl:"dialled_as" form:"dialled"` // at other sites
 	DisplayName   string   `hcl:"display_name" form:"text"`
+	// WrapUp is the wrapuptime of an Asterisk's queue, which AMI does not list. 0: the switch's applies.
+	WrapUp time.Duration `hcl:"wrap_up" range:"1s..1h" off:"true" default:"0s"`
 }
 
 // Range is a run of numbers of equal length, which need no DN block of their

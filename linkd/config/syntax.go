@@ -2,12 +2,13 @@ package config
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"unicode/utf8"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 	"github.com/zclconf/go-cty/cty"
 )
 
@@ -69,8 +70,11 @@ type reader struct {
 func (d *decoder) read(data []byte) *body {
 	top := new(body)
 	src, err := textfile.Decode(data)
+	if err == nil {
+		err = textfile.CheckHCL(src)
+	}
 	if err != nil {
-		d.wrong(fileStart, err)
+		d.wrong(placeOfError(err))
 		return top
 	}
 	r := &reader{decoder: d, src: src, pos: hcl.InitialPos}
@@ -84,6 +88,14 @@ func (d *decoder) read(data []byte) *body {
 	}
 	r.statements(top, 0, len(src), 0)
 	return top
+}
+
+// placeOfError splits an error of package textfile into its position and its cause.
+func placeOfError(err error) (place, error) {
+	if wrong, ok := errors.AsType[*textfile.LineError](err); ok {
+		return place{int32(wrong.Line), 1}, wrong.Err
+	}
+	return fileStart, err
 }
 
 // seek moves pos forward to an offset.
@@ -107,7 +119,7 @@ func (r *reader) statements(into *body, from, to, depth int) {
 		at, text := r.seek(s.start), r.src[s.start:s.end]
 		switch {
 		case len(text) <= smallStatement:
-			r.parse(into, text)
+			r.parseSmall(into, text, at)
 		case s.open != 0 && s.open-s.start < smallStatement && depth < deepestLargeBlock:
 			r.largeBlock(into, s, depth)
 		case len(text) > maxSettingBytes:
@@ -152,6 +164,16 @@ func tooComplex(text []byte) bool {
 	return operators > maxOperators
 }
 
+// parseSmall is parse, without the library if the statement is plain.
+func (r *reader) parseSmall(into *body, text []byte, at place) {
+	blk, size := plainBlock(text, at)
+	if blk == nil || r.valueBytes+size > maxValueBytes {
+		r.parse(into, text)
+		return
+	}
+	into.blocks, r.valueBytes = append(into.blocks, blk), r.valueBytes+size
+}
+
 // parse adds the statement at pos to a body.
 func (r *reader) parse(into *body, text []byte) {
 	file, diags := hclsyntax.ParseConfig(text, r.file, r.pos)
@@ -182,6 +204,13 @@ func (r *reader) convert(into *body, from *hclsyntax.Body, text []byte) {
 	}
 }
 
+// The memory that a file's values take is limited. Every element counts, however short it is.
+const (
+	maxValueBytes   = 2 * MaxBytes
+	elementBytes    = 4
+	otherValueBytes = 8 // in place of a string's length
+)
+
 // maxLabels is how many labels of a block are kept. No block takes more than one.
 const maxLabels = 4
 
@@ -195,17 +224,16 @@ func (r *reader) evaluate(a *hclsyntax.Attribute, text []byte) attribute {
 	if diags.HasErrors() || !value.IsWhollyKnown() {
 		return out
 	}
-	// Every element costs memory, however short it is.
 	_ = cty.Walk(value, func(_ cty.Path, v cty.Value) (bool, error) {
-		if r.valueBytes += 4; v.Type() == cty.String && !v.IsNull() {
+		if r.valueBytes += elementBytes; v.Type() == cty.String && !v.IsNull() {
 			r.valueBytes += len(v.AsString())
 		} else {
-			r.valueBytes += 8
+			r.valueBytes += otherValueBytes
 		}
 		return true, nil
 	})
-	if r.valueBytes > 2*MaxBytes {
-		r.errorf(out.at, "the file's values exceed the limit of %d MiB", 2*MaxBytes>>20)
+	if r.valueBytes > maxValueBytes {
+		r.errorf(out.at, "the file's values exceed the limit of %d MiB", maxValueBytes>>20)
 		return out
 	}
 	out.value = value

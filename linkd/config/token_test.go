@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 const broadworksWith = "protocol = \"broadworks\"\nbroadworks {\n user = \"u\"\n domain = \"d\"\n%s\n}\n%s"

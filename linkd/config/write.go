@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
 // Write returns a file with the same content. Settings at their defaults are left out.
@@ -46,11 +46,11 @@ func (w *writer) body(v reflect.Value, fields []setting.Field, indent string) {
 	start := w.Len()
 	for _, f := range fields {
 		switch {
-		case f.Label || f.Name == "" || !w.own && f.Tag.Get("own") != "":
+		case f.Label || f.Name == "":
+		case !f.Block && !f.Required && sameValue(f.Value, named(defaults, f.Name).Value):
+		case !w.own && f.Tag.Get("own") != "":
 		case !f.Block:
-			if f.Required || !sameValue(f.Value, named(defaults, f.Name).Value) {
-				w.pending = append(w.pending, f)
-			}
+			w.pending = append(w.pending, f)
 		case f.Value.Kind() == reflect.Slice:
 			for i := range f.Value.Len() {
 				if w.flush(indent); i == 0 && w.Len() > start {
@@ -91,9 +91,9 @@ func (w *writer) flush(indent string) {
 }
 
 func named(fields []setting.Field, name string) setting.Field {
-	for _, f := range fields {
-		if f.Name == name {
-			return f
+	for i := range fields {
+		if fields[i].Name == name {
+			return fields[i]
 		}
 	}
 	return setting.Field{}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/placement"
 )
 
 // Asterisk's heartbeat is no event, and it logs each fence. So the active link tests its events only when a
@@ -28,18 +28,18 @@ type aheadReports struct {
 
 // reportIfAhead has the active link test its events, if this connection stands by and has some that are overdue.
 func (c *connection) reportIfAhead() {
-	m, abilities, r := c.link.m, c.conn.Abilities(), &c.ahead
-	if abilities.EventTester == nil || c.link.isServer || !c.health.Role().StandsBy() {
+	m, abilities, r := c.link.m, c.conn.Capabilities(), &c.ahead
+	if abilities.TestEvents == nil || c.link.isServer || !c.health.Role().StandsBy() {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v, now := m.o.Replica.View(), time.Now()
+	v, now := m.o.Group.View(), time.Now()
 	if now.Before(r.notBefore) || v.Level() < fsm.LevelStoppedLinks {
 		return
 	}
 	r.notBefore = now.Add(aheadCheck)
-	active, oldest := m.servingLink(v, c.config.Switch), abilities.Keeper.Uncommitted()
+	active, oldest := m.servingLink(v, c.config.Switch), abilities.Buffer.Uncommitted()
 	switch {
 	case active == nil, oldest.IsZero(), now.Sub(oldest) < aheadAfter:
 	case oldest.Equal(r.oldest) && active.Epoch == r.epoch:

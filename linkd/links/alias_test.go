@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -43,7 +43,7 @@ func TestAliasOfACaller(t *testing.T) {
 				defer r.Close()
 				r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "sw", Devices: []*fsmpb.DeviceSetup{{Id: "7777", Aliases: []string{caller}}}}}})
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				from := r.State().Feed().Last()
 				call := r.Do(switchsim.Move{Action: "inbound", Device: caller, To: "1901"})
 				time.Sleep(time.Second)

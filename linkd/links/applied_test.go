@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 // Who waits for facts hears that they took effect once they did, and that they never
@@ -49,8 +49,8 @@ func TestSettled(t *testing.T) {
 		defer cancel()
 		open := func() *factsink.Sink {
 			o, _ := n.Links.IdleSink(ctx, "l1", 100)
-			o.Fact(fact()) // kept until the claim
-			o.Settled(tell)
+			o.Submit(fact()) // kept until the claim
+			o.AfterApplied(tell)
 			want("before the claim")
 			o.Open(factsink.Epoch{Number: claim(), Before: n.View(), Status: "normal"})
 			want("at once")
@@ -60,28 +60,28 @@ func TestSettled(t *testing.T) {
 		}
 
 		o := open()
-		o.Fact(fact())
-		o.Settled(tell)
-		o.Settled(tell)
+		o.Submit(fact())
+		o.AfterApplied(tell)
+		o.AfterApplied(tell)
 		time.Sleep(11 * time.Millisecond)
 		want("two who wait for the same", true, true)
-		o.Fact(fact())
-		o.Settled(tell)
+		o.Submit(fact())
+		o.AfterApplied(tell)
 		claim()
 		time.Sleep(11 * time.Millisecond)
 		want("another leader claimed the link meanwhile", false)
-		o.Fact(fact())
-		o.Settled(tell)
+		o.Submit(fact())
+		o.AfterApplied(tell)
 		want("nothing can be sent any more", false)
 		o.Close()
 
 		o = open()
 		cancel() // it is being closed
-		o.Fact(fact())
-		o.Settled(tell)
+		o.Submit(fact())
+		o.AfterApplied(tell)
 		want("it was not even sent", false)
 		o.Close()
-		o.Settled(tell)
+		o.AfterApplied(tell)
 		want("it is closed", false)
 	})
 }

@@ -2,7 +2,7 @@ package links
 
 import (
 	"github.com/holdline/holdline/linkd/internal/finding"
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // BrokenAssumption is a recent measurement on a link that contradicts an assumption of the guarantees
@@ -30,11 +30,11 @@ func (m *Manager) BrokenAssumptions(link string) (all []BrokenAssumption) {
 	if c == nil {
 		return all
 	}
-	for _, x := range c.proof.Violations(m.o.Replica.View()) {
+	for _, x := range c.proof.Violations(m.o.Group.View()) {
 		all = append(all, BrokenAssumption(x))
 	}
-	if adviser := c.conn.Abilities().Adviser; adviser != nil {
-		for _, x := range adviser.Advice() {
+	if advice := c.conn.Capabilities().Advice; advice != nil {
+		for _, x := range advice() {
 			all = append(all, BrokenAssumption(x))
 		}
 	}
@@ -50,16 +50,16 @@ func (l *link) waitingMoves() (all []BrokenAssumption) {
 	if s == nil {
 		return nil
 	}
-	note := func(text string) {
-		all = append(all, BrokenAssumption{Name: finding.MoveWaiting.Name, Text: text, Remedy: "linkctl links"})
+	note := func(text, command string) {
+		all = append(all, BrokenAssumption{Name: finding.MoveWaiting.Name, Text: text, Remedy: "to accept a gap, run " + command})
 	}
 	if node := l.m.placer.AwaitedCover(c.Switch); node != "" && l.name == c.sw.Link {
-		note("is not covered by the standby of " + node + " yet, so leadership waits to move there")
+		note("is not covered by the standby of "+node+", so leadership waits to move there", "linkctl leader transfer "+node)
 	}
 	if spares := s.spares.Load(); spares != nil {
 		for _, spare := range *spares {
 			if spare.Name == l.name && spare.NoFailback != "" {
-				note("waits to fail back to link " + l.name + ": " + spare.NoFailback)
+				note("waits to fail back to link "+l.name+": "+spare.NoFailback, "linkctl links switch "+l.name)
 			}
 		}
 	}

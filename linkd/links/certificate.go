@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/budget"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 const (

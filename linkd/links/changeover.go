@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/selection"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/selection"
 )
 
 // reviewEvery is the period of the review of the spares.
@@ -33,7 +33,7 @@ func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 		changed := s.m.change()
 		status := c.health.Status(health.Brief)
 		a := s.describeActive(c, status, claimed)
-		a.LeaveAt = r.LeaveAt
+		a.LeaveAt, a.ForceAt = r.LeaveAt, r.ForceAt
 		now := time.Now()
 		spares := s.describeSpares(c.link, a, now)
 		s.spares.Store(&spares)
@@ -42,6 +42,11 @@ func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 		for _, name := range r.Try {
 			if spare := s.m.connection(name); spare != nil {
 				spare.health.Examiner.RequestExam(status.Unmonitorable)
+			}
+		}
+		for _, name := range r.TestHeadroom {
+			if spare := s.m.connection(name); spare != nil {
+				spare.health.Examiner.TestHeadroom()
 			}
 		}
 		switch {
@@ -68,7 +73,7 @@ func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 func (s *switchLeader) describeActive(inUse *connection, status health.Status, claimed time.Time) selection.Active {
 	c := inUse.link.config.Load()
 	a := selection.Active{
-		Link:              selection.Link{Name: c.Name, Priority: c.Priority, Since: claimed},
+		Name: c.Name, Priority: c.Priority, Since: claimed,
 		Unwanted:          status.Unwanted,
 		LacksMonitors:     len(status.Unmonitorable) > 0,
 		Grace:             c.settings.ConnectTimeout,
@@ -102,7 +107,11 @@ func (s *switchLeader) describeSpares(inUse *link, a selection.Active, now time.
 			OtherServer: strings.HasPrefix(l.info().LastError, driver.DifferentServers),
 		}
 		if a.FailbackDue(spare, now) {
-			spare.NoFailback = l.status(health.WithBacklog).Obstacle(health.FailBack)
+			full := l.status(health.WithBacklog)
+			spare.NoFailback, spare.Limited = full.Obstacle(health.FailBack), full.Path.Limited && full.Path.AwaitsCover
+		}
+		if l.name == a.Requested {
+			spare.ExpectsCover = l.status(health.WithBacklog).ExpectsCover()
 		}
 		if a.LacksMonitors {
 			spare.Proof = status.ExamOfUnmonitorable

@@ -9,11 +9,11 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/selection"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/selection"
 )
 
 // logSelected is the number of T-Server's log record for the selection of a link.
@@ -30,7 +30,7 @@ func (s *switchLeader) choose(ctx context.Context) *tenure {
 		}
 	}
 	for {
-		changed, applied := s.m.change(), s.m.o.Replica.Changed()
+		changed, applied := s.m.change(), s.m.o.Group.Changed()
 		links := s.candidates()
 		wait := connectTimeout(links) - time.Since(began)
 		t := s.trySelect(links, wait <= 0)
@@ -78,7 +78,7 @@ func (s *switchLeader) trySelect(links []*link, timedOut bool) *tenure {
 	}
 	s.m.log.Info(fmt.Sprintf("STANDARD CTI link %s with priority %d is selected", l.name, l.priority()),
 		"number", logSelected, "switch", s.sw, "link", l.name, "priority", l.priority(), "via", cmp.Or(c.via, "direct"))
-	s.m.o.Mark(failover.Chosen, s.sw)
+	s.m.o.Timeline.Mark(failover.Chosen, s.sw)
 	target := s.target.Swap(nil)
 	if target != nil {
 		target.wake.Raise()
@@ -96,7 +96,7 @@ func nameOf(l *link) string {
 // reportNoLink commits the end of the previous link unless it is draining, and rejects the requests that
 // have waited long enough.
 func (s *switchLeader) reportNoLink(ctx context.Context) {
-	v := s.m.o.Replica.View()
+	v := s.m.o.Group.View()
 	if old := lastActive(v, s.sw); old != nil && !s.isDraining(old) {
 		s.m.report(ctx, &fsmpb.LinkReport{Link: old.Name, Epoch: old.Epoch, Reason: "no link of the switch can be used"})
 	}
@@ -106,7 +106,7 @@ func (s *switchLeader) reportNoLink(ctx context.Context) {
 // isDraining reports whether a former leader still reads its link. A link that was silent has made no offer, but
 // it may have the only copy of the events, which its end would discard.
 func (s *switchLeader) isDraining(old *fsm.Link) bool {
-	if s.m.o.Ended(old.Node) || time.Since(s.began) > phase.DrainLimit {
+	if s.m.o.Peers.Ended(old.Node) || time.Since(s.began) > phase.DrainLimit {
 		return false
 	}
 	return old.Reason == HandingOver || s.m.placer.Keeps(old)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 // selections is how the active link is chosen: each port of a switch by what it says,
@@ -120,7 +120,7 @@ var selections = map[string]struct {
 		want: []string{"a n1 0.0", "b n2"}}, // up to 2 s later: an attempt that has just begun isn't begun anew
 	"the former leader stands by on the link in use": {ports: []string{"a/2: normal | normal", "b/1: normal"}, nodes: "n1 n2",
 		acts: []string{"20s shut a", "30s resign n1", "30s lead n2", "32s open a"}, end: "100s", options: []string{"failback=manual"},
-		want: []string{"a n1 0.0", "b n1 20.0", "b n2"}, stands: []string{"n1 a=standby b=standby"}}, // without surveys, b is never proven
+		want: []string{"a n1 0.0", "b n1 20.0", "b n2"}, stands: []string{"n1 a=idle b=standby"}},
 	"nobody leads": {ports: []string{"a/2: normal", "b/1: normal"}, nodes: "n2", acts: []string{"0s resign n2"}, stands: []string{"n2 a=standby b=idle"}, want: nil},
 }
 
@@ -141,8 +141,8 @@ func TestSelection(t *testing.T) {
 				leads := nodes[0]
 				if !slices.Contains(c.acts, "0s resign "+leads) {
 					for _, a := range c.acts { // what is so from the beginning
-						if strings.HasPrefix(a, "0s ") {
-							d.Act(strings.TrimPrefix(a, "0s "))
+						if after, ok := strings.CutPrefix(a, "0s "); ok {
+							d.Act(after)
 						}
 					}
 					d.Nodes[leads].Lead()

@@ -10,9 +10,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 // Both links fail for a minute. Then one of them works again.
@@ -35,7 +34,7 @@ func TestColdLinksKeepTheirPauses(t *testing.T) {
 					}}}})
 					var attempts atomic.Int32
 					n, end := r.Nodes["a"], time.Now().Add(time.Minute)
-					n.Adjust = func(o *links.Options) {
+					n.Adjust = func(o *linktest.Setup) {
 						o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 							time.Sleep(20 * time.Millisecond)
 							if address == returning && time.Now().After(end) {

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/servers"
+	"github.com/holdline/holdline/linkd/links/servers"
 )
 
 // comparisons give the committed events to the standbys of softswitches, for LinkInfo's counts. One
@@ -23,21 +23,21 @@ type eventSource struct{ sw, server string }
 
 // compareByID compares a connection's events with the committed ones while it stands by, until stop is called.
 func (c *connection) compareByID() (stop func()) {
-	m, arrivals := c.link.m, c.conn.Abilities().Arrivals
+	m, arrivals := c.link.m, c.conn.Capabilities().Arrivals
 	if arrivals == nil {
 		return func() {}
 	}
 	source := eventSource{sw: c.config.Switch}
 	if c.link.isServer {
 		source.server = c.link.name
-		arrivals.Watch(func(f *fsmpb.Fact) { c.byID.Received(servers.Qualify(source.server, f)) })
+		arrivals.Observe(func(f *fsmpb.Fact) { c.byID.Received(servers.Qualify(source.server, f)) })
 	} else {
-		arrivals.Watch(c.byID.Received)
+		arrivals.Observe(c.byID.Received)
 	}
 	all := &m.comparisons
 	all.watch.Do(func() {
 		all.bySource = make(map[eventSource][]*connection)
-		context.AfterFunc(m.run, m.o.Applied(m.compareCommitted))
+		context.AfterFunc(m.run, m.o.Group.WatchFacts(m.compareCommitted))
 	})
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -54,7 +54,7 @@ func (m *Manager) compareCommitted(f *fsmpb.Fact) {
 	if f.GetEvent() == "" || m.current.Load() == nil {
 		return
 	}
-	active, _ := m.o.Replica.View().Link(f.Link)
+	active, _ := m.o.Group.View().Link(f.Link)
 	m.comparisons.mu.Lock()
 	defer m.comparisons.mu.Unlock()
 	for _, c := range m.comparisons.bySource[eventSource{active.GetSwitch(), f.Server}] {

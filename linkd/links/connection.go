@@ -6,24 +6,23 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/evidence"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/contract"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/health/silence"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/servers"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
-	"github.com/holdline/holdline/linkd/links/internal/work"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver/evidence"
+	"github.com/holdline/holdline/linkd/drivers/driver/silence"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/servers"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 )
 
 // connection is one association with a switch, from its start to its close. It owns the driver's
 // connection, the proof, the sink and the health. Either a hot standby or a tenure may be using it.
 type connection struct {
 	link   *link
-	conn   contract.Conn
+	conn   driver.Conn
 	proof  standbyproof.Continuity
 	health *health.Health
 	// silence is nil for a driver with a rule of its own.
@@ -61,13 +60,13 @@ type duty struct {
 }
 
 func newConnection(l *link, opened driver.Conn, cfg *config, via string, source *trace.Source) *connection {
-	c := &connection{link: l, conn: contract.ConnOf(opened), config: cfg, via: via, trace: source, phase: phase.Standby}
-	c.silence = c.conn.Abilities().Silence
+	c := &connection{link: l, conn: opened, config: cfg, via: via, trace: source, phase: phase.Standby}
+	c.silence = c.conn.Capabilities().Silence
 	c.byID.Record = &l.evidence
 	c.duty.Store(&duty{state: StandingBy, since: time.Now()})
 	c.proof = standbyproof.New(standbyproof.Link{
 		Name: l.name, Switch: cfg.Switch, Conn: c.conn, Limit: cfg.settings.HandoverEvents, MonitorLag: cfg.settings.MonitorLag,
-		Surveys: l.m.o.Survey != nil, Record: &l.evidence, Node: proofNode{l, c}, Reporter: proofNode{l, c},
+		Record: &l.evidence, Node: proofNode{l, c}, Reporter: proofNode{l, c},
 	})
 	c.health = health.New(health.Options{Switch: cfg.Switch, Conn: c.conn, Proof: c.proof, History: &l.history, Owner: healthOwner{c}})
 	return c
@@ -86,7 +85,7 @@ func (c *connection) newSink(ctx context.Context, s Settings) *factsink.Sink {
 	m, name := c.link.m, c.link.name
 	sink := factsink.New(ctx, factsink.Options{
 		Link: name, Limit: s.HandoverEvents, Proof: c.proof, Examiner: c.health.Examiner, LastSilence: c.silence.LastSilence,
-		Log: m.o.Log, Replica: m.o.Replica, SteadyMS: m.o.SteadyMS, Tasks: &m.wg, Logger: m.log,
+		Log: m.o.Group, Replica: m.o.Group, SteadyMS: m.o.Group.SteadyMS, Tasks: &m.wg, Logger: m.log,
 		Proposed: func() { m.metrics.facts.WithLabelValues(name).Inc() },
 	})
 	c.health.Probes.Watch(sink)
@@ -98,7 +97,7 @@ func (c *connection) listen(sink driver.Sink) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.tenure == nil && c.standby == nil {
-		c.conn.Lead(sink)
+		c.conn.SetSink(sink)
 	}
 }
 

@@ -11,11 +11,11 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/internal/placer"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/placer"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -45,7 +45,7 @@ func TestLeaderWithAGapTransfersBeforeItsClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
-		r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+		r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 			o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
 				time.Sleep(20 * time.Millisecond)
 				return n.Survey(ctx, node, request)
@@ -64,9 +64,9 @@ func TestClaimWaitsForARepeatedTransferToABetterStandby(t *testing.T) {
 				r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 				defer r.Close()
 				var failed atomic.Bool
-				r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) {
-					handOver := o.HandOver
-					o.HandOver = func(ctx context.Context, to string) error {
+				r.LeadWithTransfers(func(_ *linktest.Node, o *linktest.Setup) {
+					handOver := o.TransferLeadership
+					o.TransferLeadership = func(ctx context.Context, to string) error {
 						if !failed.Swap(true) {
 							return errors.New("the connection is silent")
 						}
@@ -88,7 +88,7 @@ func TestRejectedOptionalMoveDoesNotDelayAnUrgentOne(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
 		r.Configure("spares", "0")
-		r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+		r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 			o.PreferredSite = "east"
 			o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
 				if n.ID == "b" && node == "c" {
@@ -116,7 +116,7 @@ func TestAnchoredLinkIsPreferredToAnOlderOneWithAGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithTransfers(nil)
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "l2", Switch: "sw", Address: "switch:2", Priority: 2}}}})
 		time.Sleep(2 * anchor.MaxLag)
 		if r.Nodes["b"].Link("l2").Covered == 0 {
@@ -133,7 +133,7 @@ func TestOfferOfAnOldLeaderDoesNotReplaceAnAnchor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithTransfers(nil)
 		l := nextClaim(r, func() {
 			dropStandbyMonitor(r.Nodes["b"], "1905")
 			r.Nodes["a"].Resign()
@@ -153,7 +153,7 @@ func TestPlannedSwitchoverWithAGapDoesNotReturnToTheOldLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b")
 		defer r.Close()
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithTransfers(nil)
 		switchover := func(from, to string) func() {
 			return func() {
 				r.Nodes[from].Resign()
@@ -189,16 +189,16 @@ func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
 				r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 				defer r.Close()
 				var caughtUp, silent atomic.Bool
-				r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+				r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 					o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
 						if silent.Load() {
 							return nil, errors.New("no response")
 						}
 						return n.Survey(ctx, node, request)
 					}
-					handOver := o.HandOver
+					handOver := o.TransferLeadership
 					o.Advancing = func(string) bool { return test.advancing }
-					o.HandOver = func(ctx context.Context, to string) error {
+					o.TransferLeadership = func(ctx context.Context, to string) error {
 						if !caughtUp.Load() {
 							return errors.New("it is behind")
 						}
@@ -225,7 +225,11 @@ func TestClaimWithAGapWaitsForTheSwitchToRespond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b")
 		defer r.Close()
-		r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) { o.HandOver = nil }) // so that no report is awaited
+		for _, n := range r.Nodes { // without transfers, the claim awaits no other voter's report
+			n.Start()
+		}
+		r.Begin("a")
+		time.Sleep(2 * anchor.MaxLag)
 		epoch := r.Epoch()
 		dropStandbyMonitor(r.Nodes["b"], "1905")
 		r.Nodes["a"].Kill()
@@ -247,7 +251,7 @@ func TestClaimWithAGapWaitsForAVoterThatHasJustResponded(t *testing.T) {
 		defer r.Close()
 		r.Configure("spares", "0")
 		var unreachable atomic.Value
-		r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+		r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 			o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
 				if unreachable.Load() == node {
 					return nil, errors.New("the connection is silent")

@@ -1,18 +1,17 @@
 package links_test
 
 import (
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -22,7 +21,7 @@ func deliveredAt(device string, epoch uint64) *fsmpb.Fact {
 	}}}
 }
 
-// A claim is followed by messagesLost exactly if events may be missing, with anchors and with the mirror.
+// A claim is followed by messagesLost exactly if events may be missing.
 func TestGapsAreReported(t *testing.T) {
 	var applied func(*fsmpb.Fact) // shows node b's standby a committed fact
 	crash := func(r *linktest.Rig) { r.Nodes["a"].Kill() }
@@ -40,8 +39,8 @@ func TestGapsAreReported(t *testing.T) {
 		"crash long after a copy went missing": {links.Hot, func(r *linktest.Rig) {
 			_, sink, _ := r.Nodes["b"].Links.StandbyOf("l1")
 			applied(deliveredAt("1905", r.Epoch()))
-			sink.Fact(driver.LostFact("", "the copy is dropped"))
-			time.Sleep(3 * mirror.Quiet)
+			sink.Submit(driver.ResyncFact("", "the copy is dropped"))
+			time.Sleep(3 * anchor.MaxLag)
 			crash(r)
 		}, false},
 		"crash with warm standby":      {links.Warm, crash, true},
@@ -52,29 +51,27 @@ func TestGapsAreReported(t *testing.T) {
 			switchover(r)
 		}, true},
 	}) {
-		for _, level := range []uint32{fsm.LevelGaps, fsm.LevelContinuity} {
-			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					r := linktest.NewUnstartedAt(t, level, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
-					defer r.Close()
-					r.Configure("standby", string(test.standby))
-					r.Nodes["b"].Adjust = func(o *links.Options) {
-						watch := o.Applied
-						o.Applied = func(f func(*fsmpb.Fact)) func() { applied = f; return watch(f) }
-					}
-					for _, n := range r.Nodes {
-						n.Start()
-					}
-					r.Begin("a")
-					time.Sleep(2 * mirror.Quiet)
-					from := r.State().Feed().Last()
-					test.change(r)
-					if got := takeOver(r, "b", from); got != test.want {
-						t.Errorf("messagesLost: %t, want %t", got, test.want)
-					}
-				})
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
+				defer r.Close()
+				r.Configure("standby", string(test.standby))
+				r.Nodes["b"].Adjust = func(o *linktest.Setup) {
+					watch := o.WatchFacts
+					o.WatchFacts = func(f func(*fsmpb.Fact)) func() { applied = f; return watch(f) }
+				}
+				for _, n := range r.Nodes {
+					n.Start()
+				}
+				r.Begin("a")
+				time.Sleep(2 * anchor.MaxLag)
+				from := r.State().Feed().Last()
+				test.change(r)
+				if got := takeOver(r, "b", from); got != test.want {
+					t.Errorf("messagesLost: %t, want %t", got, test.want)
+				}
 			})
-		}
+		})
 	}
 }
 
@@ -99,33 +96,10 @@ func takeOver(r *linktest.Rig, node string, from fsm.Position) (lost bool) {
 	return lost
 }
 
-func TestStandbyAnchorsAfterTheFeatureLevelRises(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := linktest.NewUnstartedAt(t, fsm.LevelGaps, func(o *switchsim.Options) { o.Rate = 5 }, "a", "b")
-		defer r.Close()
-		for _, n := range r.Nodes {
-			n.Start()
-		}
-		r.Begin("a")
-		time.Sleep(2 * time.Second)
-		r.Raise(fsm.LevelContinuity)
-		time.Sleep(2 * time.Second)
-		from := r.State().Feed().Last()
-		if got, want := r.Nodes["b"].Link("l1").Covered, r.State().Census("sw").Monitored; got != want {
-			t.Errorf("%d devices are covered, want %d", got, want)
-		}
-		r.Nodes["a"].Kill()
-		time.Sleep(time.Second)
-		if takeOver(r, "b", from) {
-			t.Error("the failover had a gap")
-		}
-	})
-}
-
 // dropStandbyMonitor stops a monitor of the node's hot standby for good.
 func dropStandbyMonitor(n *linktest.Node, device string) {
 	conn, _, stop := n.Links.StandbyOf("l1")
 	stop() // or it would restart the monitor
-	conn.Unwatch(device, func() {})
+	conn.StopMonitor(device, func() {})
 	synctest.Wait()
 }

@@ -1,7 +1,6 @@
 package links_test
 
 import (
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,17 +8,17 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // coverageRig has leader a and a settled standby b. A client monitors every device. The switch
 // refuses the monitor of DN 8000, which monitor_all wants. gaps receives the count of b's claim.
-func coverageRig(t *testing.T, level uint32, standby links.Standby) (r *linktest.Rig, gaps <-chan int) {
-	r = linktest.NewUnstartedAt(t, level, nil, "a", "b")
+func coverageRig(t *testing.T, standby links.Standby) (r *linktest.Rig, gaps <-chan int) {
+	r = linktest.NewUnstarted(t, nil, "a", "b")
 	counted := make(chan int, 1)
-	r.Nodes["b"].Adjust = func(o *links.Options) { o.Gaps = func(_ string, devices int) { counted <- devices } }
+	r.Nodes["b"].Adjust = func(o *linktest.Setup) { o.Gaps = func(_ string, devices int) { counted <- devices } }
 	r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "sw", Devices: []*fsmpb.DeviceSetup{{Id: "8000"}}}}})
 	r.Configure("standby", string(standby))
 	for _, n := range r.Nodes {
@@ -28,7 +27,7 @@ func coverageRig(t *testing.T, level uint32, standby links.Standby) (r *linktest
 	r.Begin("a")
 	r.Configure("monitor_all", "true")
 	awaitRefusal(r, "8000")
-	time.Sleep(3 * mirror.Quiet)
+	time.Sleep(3 * anchor.MaxLag)
 	return r, counted
 }
 
@@ -47,7 +46,7 @@ func loseActiveMonitor(r *linktest.Rig, device string) {
 		}
 	}
 	awaitRefusal(r, device)
-	time.Sleep(3 * mirror.Quiet)
+	time.Sleep(3 * anchor.MaxLag)
 }
 
 // releaseMonitor removes all demand for a device. Its monitor runs on until the release time.
@@ -74,26 +73,23 @@ func TestClaimCountsOnlyInterruptedMonitors(t *testing.T) {
 	crash := func(r *linktest.Rig) { r.Nodes["a"].Kill() }
 	switchover := func(r *linktest.Rig) { r.Nodes["a"].Resign() }
 	for name, test := range map[string]struct {
-		level   uint32
 		standby links.Standby
 		change  func(*linktest.Rig)
 		want    int
 	}{
-		"switchover with hot standby":  {fsm.MaxLevel, links.Hot, switchover, 0},
-		"switchover with warm standby": {fsm.MaxLevel, links.Warm, switchover, 0},
-		"crash with hot standby":       {fsm.MaxLevel, links.Hot, crash, 0},
-		"crash with a mirror":          {fsm.LevelGaps, links.Hot, crash, 0},
-		"switchover with a mirror":     {fsm.LevelGaps, links.Warm, switchover, 0},
-		"crash with warm standby":      {fsm.MaxLevel, links.Warm, crash, all},
-		"switchover after a client stopped a monitor": {fsm.MaxLevel, links.Warm, func(r *linktest.Rig) {
+		"switchover with hot standby":  {links.Hot, switchover, 0},
+		"switchover with warm standby": {links.Warm, switchover, 0},
+		"crash with hot standby":       {links.Hot, crash, 0},
+		"crash with warm standby":      {links.Warm, crash, all},
+		"switchover after a client stopped a monitor": {links.Warm, func(r *linktest.Rig) {
 			releaseMonitor(r, "1905")
 			switchover(r)
 		}, 0},
-		"crash with a standby that lacks a monitor": {fsm.MaxLevel, links.Hot, func(r *linktest.Rig) {
+		"crash with a standby that lacks a monitor": {links.Hot, func(r *linktest.Rig) {
 			dropStandbyMonitor(r.Nodes["b"], "1905")
 			crash(r)
 		}, 1},
-		"crash when each link lacks another monitor": {fsm.MaxLevel, links.Hot, func(r *linktest.Rig) {
+		"crash when each link lacks another monitor": {links.Hot, func(r *linktest.Rig) {
 			loseActiveMonitor(r, "1906")
 			dropStandbyMonitor(r.Nodes["b"], "1905")
 			crash(r)
@@ -101,7 +97,7 @@ func TestClaimCountsOnlyInterruptedMonitors(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r, gaps := coverageRig(t, test.level, test.standby)
+				r, gaps := coverageRig(t, test.standby)
 				defer r.Close()
 				test.change(r)
 				want := test.want
@@ -119,29 +115,21 @@ func TestClaimCountsOnlyInterruptedMonitors(t *testing.T) {
 
 // LinkInfo.Covered is the source of linkctl status and of holdline_link_covered_devices.
 func TestStandbyCoversOnlyRunningMonitors(t *testing.T) {
-	for _, level := range []uint32{fsm.LevelGaps, fsm.MaxLevel} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r, _ := coverageRig(t, level, links.Hot)
-				defer r.Close()
-				check := func(when string, wantCovered, wantMonitored int) {
-					t.Helper()
-					covered, monitored := r.Nodes["b"].Link("l1").Covered, r.State().Census("sw").Monitored
-					if covered != wantCovered || monitored != wantMonitored {
-						t.Errorf("%s: %d of %d devices are covered, want %d of %d", when, covered, monitored, wantCovered, wantMonitored)
-					}
-				}
-				n := len(r.Sim.Truth().Devices)
-				check("with a refused DN", n, n)
-				loseActiveMonitor(r, "1906")
-				check("with a monitor that only the standby has", n-1, n-1)
-				dropStandbyMonitor(r.Nodes["b"], "1905")
-				if level >= fsm.LevelContinuity {
-					check("when each link lacks another monitor", n-2, n-1)
-				} else {
-					check("when the mirror lacks a monitor", 0, n-1)
-				}
-			})
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := coverageRig(t, links.Hot)
+		defer r.Close()
+		check := func(when string, wantCovered, wantMonitored int) {
+			t.Helper()
+			covered, monitored := r.Nodes["b"].Link("l1").Covered, r.State().Census("sw").Monitored
+			if covered != wantCovered || monitored != wantMonitored {
+				t.Errorf("%s: %d of %d devices are covered, want %d of %d", when, covered, monitored, wantCovered, wantMonitored)
+			}
+		}
+		n := len(r.Sim.Truth().Devices)
+		check("with a refused DN", n, n)
+		loseActiveMonitor(r, "1906")
+		check("with a monitor that only the standby has", n-1, n-1)
+		dropStandbyMonitor(r.Nodes["b"], "1905")
+		check("when each link lacks another monitor", n-2, n-1)
+	})
 }

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 )
 
 // An open connection never logs in again, so a wrong password would stay unnoticed until the next
@@ -35,7 +35,7 @@ func (m *Manager) LoginError(name string) error {
 		return nil
 	}
 	sw := l.config.Load().sw
-	if _, needed := m.o.Drivers.Named(sw.Protocol).Settings.(driver.Guarded); needed {
+	if _, needed := m.o.Drivers.Named(sw.Protocol).Settings.(driver.PasswordSettings); needed {
 		if _, err := m.password(sw.Name); err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (l *link) presentPassword() (string, error) {
 // hasUntestedPassword is false after a rejection, because retestLogin then paces the attempts.
 func (l *link) hasUntestedPassword() bool {
 	sw := l.config.Load().sw
-	if _, needed := l.m.o.Drivers.Named(sw.Protocol).Settings.(driver.Guarded); !needed || l.rejectedLogin.Load() != nil {
+	if _, needed := l.m.o.Drivers.Named(sw.Protocol).Settings.(driver.PasswordSettings); !needed || l.rejectedLogin.Load() != nil {
 		return false
 	}
 	password, err := l.m.password(sw.Name)

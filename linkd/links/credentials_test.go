@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -18,7 +18,7 @@ func TestRejectedPasswordIsReportedUntilALoginSucceeds(t *testing.T) {
 		defer r.Close()
 		var mistyped, missing atomic.Bool
 		n := r.Nodes["a"]
-		n.Adjust = func(o *links.Options) {
+		n.Adjust = func(o *linktest.Setup) {
 			working := o.Password
 			o.Password = func(sw string) (string, error) {
 				switch {
@@ -65,7 +65,7 @@ func TestReloadTestsAChangedPassword(t *testing.T) {
 			defer r.Close()
 			var mistyped atomic.Bool
 			n := r.Nodes["a"]
-			n.Adjust = func(o *links.Options) {
+			n.Adjust = func(o *linktest.Setup) {
 				working := o.Password
 				o.Password = func(sw string) (string, error) {
 					if mistyped.Load() {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -66,9 +66,9 @@ func TestLeaderDiesInTheMiddle(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.CSTA.NoLinkage, o.Habits.HideCallers = true, true }, "a", "b")
 				defer r.Close()
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				step := c.ready(r)
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				from, calls := r.State().Feed().Last(), r.State().Counters().Call
 				a := r.Nodes["a"]
 				a.Lag(5 * time.Millisecond)
@@ -176,7 +176,7 @@ func diesAfter(t *testing.T, facts int, scene []switchsim.Move, adjust func(*swi
 			n.Start()
 		}
 		r.Begin("a")
-		time.Sleep(3 * mirror.Quiet)
+		time.Sleep(3 * anchor.MaxLag)
 		start, a := r.Now(), r.Nodes["a"]
 		left := facts
 		stop := a.WatchFacts(func(*fsmpb.Fact) {

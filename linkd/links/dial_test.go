@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 func TestUnreadablePasswordIsNotBlamedOnTheNetwork(t *testing.T) {
@@ -16,7 +16,7 @@ func TestUnreadablePasswordIsNotBlamedOnTheNetwork(t *testing.T) {
 		r := linktest.NewUnstarted(t, linktest.Asterisk, "a")
 		defer r.Close()
 		a := r.Nodes["a"]
-		a.Adjust = func(o *links.Options) {
+		a.Adjust = func(o *linktest.Setup) {
 			o.Password = func(string) (string, error) { return "", errors.New("permission denied") }
 		}
 		a.Start()

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/placer"
-	"github.com/holdline/holdline/linkd/links/internal/selection"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/placer"
+	"github.com/holdline/holdline/linkd/links/selection"
 )
 
 // limitFailures is how many attempts must fail, directly and through every tunnel, before the leader

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 // linkStates says how a node has its links: "a=active b=spare".

@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/cluster/failover/failoverlog"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
 )
 
 // This file has a tenure's actions after its claim. Package phase defines them, and their order.
@@ -73,7 +73,7 @@ func (t *tenure) release() {
 func (t *tenure) endEpoch(fault error) phase.Handover {
 	defer t.c.close(fault)
 	defer t.sink.Close()
-	if t.active.Superseded(t.m.o.Replica.View()) {
+	if t.active.Superseded(t.m.o.Group.View()) {
 		return phase.Abrupt
 	}
 	reason := cmp.Or(t.c.conn.Err(), fault, errGivenUp)
@@ -82,10 +82,10 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 	ctx, cancel := context.WithTimeout(t.m.run, factsink.FlushLimit)
 	defer cancel()
 	if errors.Is(fault, active.ErrMissesEvents) {
-		t.m.mark(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Eventless: &fsmpb.FactPosition{Epoch: t.epoch, Ordinal: t.sink.Last()}})
+		t.m.mark(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Eventless: &fsmpb.FactPosition{Epoch: t.epoch, Ordinal: t.sink.LastOrdinal()}})
 	}
 	report := &fsmpb.LinkReport{Link: t.c.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()}
-	report.BacklogAgeMs = max(backlogAge, t.c.silence.BacklogAge()).Milliseconds() // an older release ignores it
+	report.BacklogAgeMs = max(backlogAge, t.c.silence.BacklogAge()).Milliseconds()
 	t.m.report(ctx, report)
 	if !flushed {
 		return phase.Abrupt

@@ -5,12 +5,11 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/contract"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/setting"
 )
 
-var _, _ contract.State = driverState{}, serverState{}
+var _, _ driver.State = driverState{}, serverState{}
 
 // driverState is the state as a link's driver may ask for it.
 type driverState struct {
@@ -18,9 +17,9 @@ type driverState struct {
 	sw, link string
 }
 
-func (s driverState) view() *fsm.State { return s.m.o.Replica.View() }
+func (s driverState) view() *fsm.State { return s.m.o.Group.View() }
 
-// Cluster implements contract.Tenant.
+// Cluster implements driver.State.
 func (s driverState) Cluster() (v *fsm.State, sw string) { return s.view(), s.sw }
 
 func (s driverState) device(id string) *fsm.Device {
@@ -34,28 +33,25 @@ func (s driverState) Kind(device string) fsmpb.DeviceKind { return s.device(devi
 // Aliases implements driver.State.
 func (s driverState) Aliases(device string) []string { return s.device(device).GetAliases() }
 
-// DN implements driver.Directory.
+// DN implements driver.State.
 func (s driverState) DN(name string) string { return s.device(name).GetId() }
 
-// Routes implements contract.State.
-func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
-
-// Level implements contract.State.
+// Level implements driver.State.
 func (s driverState) Level() uint32 { return s.view().Level() }
 
-// OnTrial implements contract.Trial.
+// OnTrial implements driver.State.
 func (s driverState) OnTrial() bool { return s.view().OnTrial(s.sw) }
 
-// Barred implements contract.Trial.
-func (s driverState) Barred(device string) bool { return s.m.budgets.Of(s.sw).Barred(device) }
+// MonitorBarred implements driver.State.
+func (s driverState) MonitorBarred(device string) bool { return s.m.budgets.Of(s.sw).Barred(device) }
 
-// HasJournal implements driver.Scope.
+// HasJournal implements driver.State.
 func (s driverState) HasJournal() bool {
 	_, ok := s.view().Journal(s.sw)
 	return ok
 }
 
-// PublicNumbers implements driver.Scope.
+// PublicNumbers implements driver.State.
 func (s driverState) PublicNumbers() []string {
 	sw, _ := s.view().Switch(s.sw)
 	for _, o := range sw.GetSettings() {
@@ -66,7 +62,7 @@ func (s driverState) PublicNumbers() []string {
 	return nil
 }
 
-// ServerSharedWith implements driver.Scope.
+// ServerSharedWith implements driver.State.
 func (s driverState) ServerSharedWith() string {
 	v, own := s.view(), make(map[string]bool)
 	for l := range v.Links() {
@@ -82,20 +78,17 @@ func (s driverState) ServerSharedWith() string {
 	return ""
 }
 
-// Attachment implements driver.Sessions.
+// Attachment implements driver.State.
 func (s driverState) Attachment(session uint64) uint64 {
 	own, _ := s.view().Session(session)
 	return own.GetAttachment()
 }
 
-// KeepsNotes implements driver.Notebook.
-func (s driverState) KeepsNotes() bool { return s.view().Level() >= fsm.LevelNotes }
+// StoredValue implements driver.Store.
+func (s driverState) StoredValue(key string) string { return string(s.view().Note(s.sw, key)) }
 
-// Note implements driver.Notebook.
-func (s driverState) Note(key string) string { return string(s.view().Note(s.sw, key)) }
-
-// Notes implements driver.Notebook.
-func (s driverState) Notes() map[string]string {
+// StoredValues implements driver.Store.
+func (s driverState) StoredValues() map[string]string {
 	notes := make(map[string]string)
 	for n := range s.view().Notes(s.sw) {
 		notes[n.Key] = string(n.Value)
@@ -110,8 +103,8 @@ func (s driverState) Wanted(device string) bool {
 	return v.Wanted(d) || d.GetReleaseMs() != 0
 }
 
-// Known implements driver.State.
-func (s driverState) Known() string {
+// ResponsiveDevice implements driver.State.
+func (s driverState) ResponsiveDevice() string {
 	for d := range s.view().Devices(s.sw) {
 		if d.Silent == 0 {
 			return d.Id
@@ -120,17 +113,17 @@ func (s driverState) Known() string {
 	return ""
 }
 
-// Led implements driver.State.
-func (s driverState) Led() (claim uint64, others bool) {
+// Epoch implements driver.State.
+func (s driverState) Epoch() (claim uint64, others bool) {
 	v := s.view()
 	sw, _ := v.Switch(s.sw)
 	l, _ := v.Link(sw.GetLink())
 	other := l.GetNode() != s.m.o.NodeID || l.GetName() != s.link
-	return sw.GetEpoch(), sw.GetLinkUp() && other && !s.m.o.Ended(l.GetNode())
+	return sw.GetEpoch(), sw.GetLinkUp() && other && !s.m.o.Peers.Ended(l.GetNode())
 }
 
-// Compared implements driver.State.
-func (s driverState) Compared(claim uint64) bool {
+// Resynced implements driver.State.
+func (s driverState) Resynced(claim uint64) bool {
 	for d := range s.view().Devices(s.sw) {
 		if d.VerifiedEpoch >= claim {
 			return true
@@ -139,14 +132,14 @@ func (s driverState) Compared(claim uint64) bool {
 	return false
 }
 
-// Last implements driver.State.
-func (s driverState) Last(device string) driver.Place {
+// LastEvent implements driver.State.
+func (s driverState) LastEvent(device string) driver.EventPosition {
 	d := s.device(device)
-	return driver.Place{Subscription: d.GetSubscription(), Sequence: d.GetSequence()}
+	return driver.EventPosition{Subscription: d.GetSubscription(), Sequence: d.GetSequence()}
 }
 
-// Parts implements driver.State.
-func (s driverState) Parts(device string) (parts []driver.Part) {
+// Calls implements driver.State.
+func (s driverState) Calls(device string) (parts []driver.Call) {
 	v := s.view()
 	d, _ := v.Device(s.sw, device)
 	for _, id := range d.GetCalls() {
@@ -154,10 +147,10 @@ func (s driverState) Parts(device string) (parts []driver.Part) {
 		if !ok {
 			continue
 		}
-		p := driver.Part{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
+		p := driver.Call{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
 		talks := false
 		for _, x := range c.Connections {
-			p.Parties = append(p.Parties, driver.Party{Device: x.Device, State: x.State})
+			p.Connections = append(p.Connections, driver.Connection{Device: x.Device, State: x.State})
 			if x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD {
 				p.Talking++
 				talks = talks || x.Device == d.Id
@@ -172,14 +165,14 @@ func (s driverState) Parts(device string) (parts []driver.Part) {
 	return parts
 }
 
-// Heard implements driver.State.
-func (s driverState) Heard(event string) (some, all bool) {
+// Applied implements driver.State.
+func (s driverState) Applied(event string) (some, all bool) {
 	parts, whole := s.view().Heard(s.sw, event)
 	return parts > 0, whole
 }
 
 // A switch with one server has no others: see serverState.
 
-func (driverState) IsSeparateServer() bool                   { return false }
-func (driverState) OtherServers() map[string]driver.Notebook { return nil }
-func (driverState) ReachableServers() []string               { return nil }
+func (driverState) IsSeparateServer() bool                { return false }
+func (driverState) OtherServers() map[string]driver.Store { return nil }
+func (driverState) ReachableServers() []string            { return nil }

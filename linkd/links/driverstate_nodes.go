@@ -3,23 +3,23 @@ package links
 import (
 	"context"
 
-	"github.com/holdline/holdline/linkd/crash"
+	"github.com/holdline/holdline/linkd/cluster/crash"
 )
 
-// Node implements contract.Nodes.
+// Node implements driver.State.
 func (s driverState) Node() string { return s.m.o.NodeID }
 
-// UnheardNodes implements contract.Nodes.
-func (s driverState) UnheardNodes() (ids []string) {
+// UnresponsiveNodes implements driver.State.
+func (s driverState) UnresponsiveNodes() (ids []string) {
 	for n := range s.view().CoreNodes() {
-		if s.m.o.Unheard(n.Id) {
+		if s.m.o.Peers.Unheard(n.Id) {
 			ids = append(ids, n.Id)
 		}
 	}
 	return ids
 }
 
-// Responds implements contract.Nodes.
+// Responds implements driver.State.
 func (s driverState) Responds(ctx context.Context, node string) bool {
-	return s.m.o.Vital(ctx, node) == crash.Alive
+	return s.m.o.Peers.Vital(ctx, node) == crash.Alive
 }

@@ -1,27 +1,23 @@
 package links
 
 import (
-	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 )
 
-// The replicated state that BroadWorks' snapshots do not show, for xsilink.Replicated.
+// The replicated state that BroadWorks' snapshots do not show, for broadworks.Replicated.
 
-// Call returns the live call that has a tracking ID.
-func (s driverState) Call(tracking string) (p driver.Part, ok bool) {
+// CallByID returns the live call that has a tracking ID.
+func (s driverState) CallByID(tracking string) (p driver.Call, ok bool) {
 	c, ok := s.view().CallByLinkage(s.sw, tracking)
 	if !ok {
 		return p, false
 	}
-	p = driver.Part{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
+	p = driver.Call{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
 	for _, x := range c.Connections {
-		p.Parties = append(p.Parties, driver.Party{Device: x.Device, State: x.State})
+		p.Connections = append(p.Connections, driver.Connection{Device: x.Device, State: x.State})
 	}
 	return p, true
 }
-
-// KeepsOffers reports whether routing dialogues store that their calls ring at agents.
-func (s driverState) KeepsOffers() bool { return s.view().Level() >= fsm.LevelOfferedCalls }
 
 // Offered reports whether the call of a routing dialogue rings at an agent.
 func (s driverState) Offered(switchRoute string) bool {
@@ -33,8 +29,8 @@ func (s driverState) Offered(switchRoute string) bool {
 	return false
 }
 
-// Guests returns the IDs of the agents that are logged on at other DNs than their own, by DN.
-func (s driverState) Guests() map[string]string {
+// GuestAgents returns the IDs of the agents that are logged on at other DNs than their own, by DN.
+func (s driverState) GuestAgents() map[string]string {
 	guests := make(map[string]string)
 	for d := range s.view().Devices(s.sw) {
 		for _, a := range d.Agents {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // A leader that falls silent may have been lost with its site, and so with a link. The followers probe

@@ -3,11 +3,11 @@ package links
 import (
 	"context"
 
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 )
 
 const (
@@ -67,5 +67,9 @@ func (m *Manager) IdleSink(ctx context.Context, link string, limit int) (*factsi
 
 type idleConn struct{ driver.Conn }
 
-func (idleConn) Redelivers() bool { return false }
-func (idleConn) AskStatus(func()) {}
+func (idleConn) Capabilities() driver.Capabilities { return driver.Capabilities{} }
+func (idleConn) WithEventLock(f func())            { f() }
+func (idleConn) End(error)                         {}
+func (idleConn) SetProgress(func() uint64)         {}
+func (idleConn) Redelivers() bool                  { return false }
+func (idleConn) RequestStatus(func())              {}

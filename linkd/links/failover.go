@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 )
 
 // tenure takes a connection from its selection to its end. It observes, asks phase.State.Next for the
@@ -62,14 +62,14 @@ type earlierEpoch struct {
 // newTenure takes a connection from its hot standby, from its draining tenure, or from neither.
 func newTenure(s *switchLeader, c *connection, standby *hotStandby, draining *tenure) *tenure {
 	settings := c.link.config.Load().settings
-	lag := max(settings.MonitorLag, standbyproof.MeasuredLag(s.m.o.Replica.View(), s.sw))
+	lag := max(settings.MonitorLag, standbyproof.MeasuredLag(s.m.o.Group.View(), s.sw))
 	setup := phase.Setup{Origin: phase.Standby, Exclusive: settings.Standby == Cold, ConnectTimeout: settings.ConnectTimeout, MonitorLag: lag}
 	t := &tenure{
 		m: s.m, leader: s, c: c, standby: standby, settings: settings,
 		mailbox:    work.NewMailbox(),
 		log:        s.m.log.With("switch", s.sw, "link", c.link.name),
 		state:      phase.State{Phase: phase.Selected, Setup: setup, Handover: s.lastEnd, Since: time.Now()},
-		previous:   previousLink{m: s.m, term: s.term, claimed: lastActive(s.m.o.Replica.View(), s.sw), vital: crash.Alive},
+		previous:   previousLink{m: s.m, term: s.term, claimed: lastActive(s.m.o.Group.View(), s.sw), vital: crash.Alive},
 		reselected: make(chan struct{}),
 	}
 	if draining != nil {
@@ -119,7 +119,7 @@ func (t *tenure) drain() {
 
 // advance takes one step. If the phase stays the same, it then waits for a reason to take the next.
 func (t *tenure) advance(ctx context.Context) {
-	applied := t.m.o.Replica.Changed()
+	applied := t.m.o.Group.Changed()
 	from := t.state.Phase
 	step := t.state.Next(t.observe(ctx), time.Now())
 	if step.Phase != phase.Selected && !t.c.enter(t, step.Phase) {
@@ -136,7 +136,7 @@ func (t *tenure) advance(ctx context.Context) {
 
 // observe collects what the present phase reads.
 func (t *tenure) observe(ctx context.Context) phase.Observation {
-	v := t.m.o.Replica.View()
+	v := t.m.o.Group.View()
 	o := phase.Observation{Result: resultOf(t.err), Deposed: ctx.Err() != nil, Broken: t.c.conn.Err() != nil}
 	switch t.state.Phase {
 	case phase.Selected:
@@ -147,19 +147,20 @@ func (t *tenure) observe(ctx context.Context) phase.Observation {
 		o.Doubted = t.c.health.Status(health.Brief).Probe != health.Answered
 		o.Proven = o.Previous.Interrupted && !o.Previous.Unheard && t.c.proof.Continues(v)
 		o.Young = t.young()
-	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
+	case phase.AwaitingResponses, phase.AwaitingOffer, phase.Overlapping, phase.Settling:
 		t.mailbox.Run()
 		o.Previous = t.previous.observe(v)
 		o.MonitorsUp = t.monitorsUp
 		o.BufferFull = work.IsClosed(t.sink.Full())
 		o.Unsettled = t.state.Phase == phase.Settling && t.c.proof.Unsettled()
+		o.Resumed = t.c.resumedAt()
 	case phase.Assessing:
 		o.MayLose = t.mayLose(v)
 	case phase.Active:
 		o.Superseded = t.active.Superseded(v)
 	case phase.Draining, phase.Isolated:
 		o.Superseded = t.active.Superseded(v) || t.sink.Err() != nil || ctx.Err() != nil
-		o.Isolated = t.m.o.Isolated()
+		o.Isolated = t.m.o.Group.Isolated()
 		o.HasRoom = t.settings.Standby == Hot && t.m.placer.HasRoom(t.leader.sw)
 		o.Reselected = work.IsClosed(t.reselected) // last, because the next tenure closes the stream
 	}
@@ -188,9 +189,8 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 		t.previous.watch(ctx, t.mailbox)
 	case phase.StartMonitors:
 		t.startMonitors()
-	case phase.Prepare:
+	case phase.UnwatchPrevious:
 		t.previous.stopWatching()
-		t.c.proof.Prepare(t.handover(t.m.o.Replica.View()))
 	case phase.Consult:
 		t.err = t.consult(ctx)
 	case phase.Claim:
@@ -226,7 +226,7 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 func (t *tenure) wait(ctx context.Context, applied <-chan struct{}, until time.Time) {
 	var sinkEnded <-chan struct{}
 	switch t.state.Phase {
-	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
+	case phase.AwaitingResponses, phase.AwaitingOffer, phase.Overlapping, phase.Settling:
 		sinkEnded = t.sink.Full()
 	case phase.Draining, phase.Isolated:
 		sinkEnded = t.sink.Dead()

@@ -6,9 +6,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -24,6 +24,13 @@ const reportTimeout = 10 * time.Second
 // Context implements standbyproof.Reporter.
 func (n proofNode) Context() context.Context { return n.l.m.run }
 
+// CanLead implements standbyproof.Reporter.
+func (n proofNode) CanLead(v *fsm.State) bool {
+	o := n.l.m.o
+	self, _ := v.Node(o.NodeID)
+	return !self.GetDrained() && o.Peers.IsVoter(o.NodeID)
+}
+
 // Report implements standbyproof.Reporter.
 func (n proofNode) Report(ctx context.Context, f placement.Finding) { n.l.m.sendFinding(ctx, f) }
 
@@ -38,7 +45,7 @@ func (n proofNode) ReportMissedEvents(ctx context.Context, epoch uint64) {
 func (m *Manager) servingLink(v *fsm.State, name string) *fsm.Link {
 	sw, _ := v.Switch(name)
 	l, ok := v.Link(sw.GetLink())
-	if ok && sw.LinkUp && sw.Ready && l.Epoch == sw.Epoch && l.Reason == "" && m.o.Follows() {
+	if ok && sw.LinkUp && sw.Ready && l.Epoch == sw.Epoch && l.Reason == "" && m.o.Group.LeaderKnown() {
 		return l
 	}
 	return nil
@@ -53,14 +60,14 @@ func (m *Manager) reportMissedEvents(ctx context.Context, l *fsm.Link) {
 
 // sendFinding gives a finding to the node with the switch's active link.
 func (m *Manager) sendFinding(ctx context.Context, f placement.Finding) {
-	if l := lastActive(m.o.Replica.View(), f.Switch); l != nil {
+	if l := lastActive(m.o.Group.View(), f.Switch); l != nil {
 		m.requestOfActive(ctx, l.Node, placement.Survey{Finding: &f})
 	}
 }
 
 // applyFinding has the switch's active link act on a finding, if this node has that link.
 func (m *Manager) applyFinding(f *placement.Finding) {
-	v := m.o.Replica.View()
+	v := m.o.Group.View()
 	if v.Level() < fsm.LevelStoppedLinks {
 		return
 	}
@@ -69,8 +76,8 @@ func (m *Manager) applyFinding(f *placement.Finding) {
 		if t == nil || c.config.Switch != f.Switch || c.duty.Load().state != Active {
 			continue
 		}
-		if tester := c.conn.Abilities().EventTester; f.Ahead && tester != nil {
-			tester.TestEvents()
+		if testEvents := c.conn.Capabilities().TestEvents; f.Ahead && testEvents != nil {
+			testEvents()
 		}
 		if f.Lag > standbyproof.MeasuredLag(v, f.Switch) {
 			m.log.Info("the switch's monitors lag: standbys allow for that", "switch", f.Switch, "lag", f.Lag.String())
@@ -90,7 +97,7 @@ func (m *Manager) applyFinding(f *placement.Finding) {
 // once, because another connection of the link may receive events and clear it.
 func (h *hotStandby) updateMark(ctx context.Context, v *fsm.State) {
 	m, r := h.c.link.m, h.c.proof.Mark(v)
-	if r == nil || !m.o.Follows() || r.Eventless != nil && proto.Equal(r.Eventless, h.marked) {
+	if r == nil || !m.o.Group.LeaderKnown() || r.Eventless != nil && proto.Equal(r.Eventless, h.marked) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, standbySweep)
@@ -102,9 +109,6 @@ func (h *hotStandby) updateMark(ctx context.Context, v *fsm.State) {
 
 // mark commits a report that sets or clears a link's mark, and reports whether it did.
 func (m *Manager) mark(ctx context.Context, r *fsmpb.LinkReport) bool {
-	if m.o.Replica.View().Level() < fsm.LevelEventlessLinks {
-		return false
-	}
 	if _, err := m.propose(ctx, "link report", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: r}}); err != nil {
 		return false
 	}

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/placement"
 )
 
-// A follower stands by on the links that the leader has planned for it (internal/placer). It keeps an
+// A follower stands by on the links that the leader has planned for it (package placer). It keeps an
 // earlier standby until a planned one could replace the active link. While the planned ones fail, it
 // also tries the link in use and the best links, which a new leader would choose.
 
@@ -120,5 +120,5 @@ func (c *config) isBest(p *fsm.Link) bool {
 // expectsPlan reports whether this node has only just caught up, and a plan for the switch may still come.
 func (m *Manager) expectsPlan(c *config) bool {
 	since := m.current.Load()
-	return m.o.Survey != nil && len(c.siblings) > 1 && (since == nil || time.Since(*since) < planWait)
+	return len(c.siblings) > 1 && (since == nil || time.Since(*since) < planWait)
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 

@@ -6,8 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 func TestSoftswitchClaimWithoutAStandbyCountsItsGaps(t *testing.T) {
@@ -15,7 +14,7 @@ func TestSoftswitchClaimWithoutAStandbyCountsItsGaps(t *testing.T) {
 		r := linktest.NewUnstarted(t, linktest.Asterisk, "a", "b")
 		defer r.Close()
 		var gaps atomic.Int64
-		r.Nodes["b"].Adjust = func(o *links.Options) { o.Gaps = func(_ string, devices int) { gaps.Add(int64(devices)) } }
+		r.Nodes["b"].Adjust = func(o *linktest.Setup) { o.Gaps = func(_ string, devices int) { gaps.Add(int64(devices)) } }
 		r.Nodes["a"].Start()
 		r.Begin("a")
 		monitored := r.State().Census("sw").Monitored

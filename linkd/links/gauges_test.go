@@ -5,8 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -17,7 +16,7 @@ func TestGauges(t *testing.T) {
 		defer d.Close()
 		r := prometheus.NewPedanticRegistry()
 		n := d.Nodes["n1"]
-		n.Adjust = func(o *links.Options) { o.Metrics = r }
+		n.Adjust = func(o *linktest.Setup) { o.Metrics = r }
 		n.Restart()
 		n.Lead()
 		synctest.Sleep(20 * time.Second)

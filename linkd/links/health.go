@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // This file gives a connection's health its node, and acts on its verdicts.
@@ -24,7 +24,7 @@ var (
 // healthOwner implements health.Owner.
 type healthOwner struct{ *connection }
 
-func (o healthOwner) View() *fsm.State        { return o.link.m.o.Replica.View() }
+func (o healthOwner) View() *fsm.State        { return o.link.m.o.Group.View() }
 func (o healthOwner) Listen(sink driver.Sink) { o.listen(sink) }
 
 func (o healthOwner) Settings() health.Settings {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/fitness"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/health/fitness"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 )
 
 // This file decides how long a link keeps a connection that no tenure has.
@@ -16,7 +16,6 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 	l.connected(c)
 	defer l.disconnect(c)
 	if c.silence != nil {
-		c.silence.ResetIf(c.isCovered)
 		l.m.wg.Go(func() { c.followSilences(ctx) })
 	}
 	stopComparing := c.compareByID()
@@ -132,7 +131,7 @@ func (c *connection) reopenDelay() (delay time.Duration) {
 	if m.leads() || !c.health.Status(health.Brief).Mature() {
 		return 0
 	}
-	v := m.o.Replica.View()
+	v := m.o.Group.View()
 	sw, _ := v.Switch(c.config.Switch)
 	claimed, _ := v.Link(sw.GetLink())
 	for n := range v.CoreNodes() {

@@ -7,11 +7,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -87,7 +85,7 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				start := r.Now()
 				leads, total := "a", 0
 				for i := range kills() {
@@ -100,7 +98,7 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 					r.Await(5*time.Second, "the next leader", linktest.ServedBy(next))
 					r.Revive(leads)
 					leads = next
-					time.Sleep(2*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
+					time.Sleep(2*anchor.MaxLag + time.Duration(i)*137*time.Millisecond)
 					r.Sim.SetRate(0) // the switch remembers a part of its history only
 					lag(0)
 					total += r.SameEvents(start)
@@ -125,14 +123,14 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 		time.Sleep(time.Second)
 		b.Boot = "2"
 		r.Revive("b")
-		time.Sleep(mirror.Quiet)
-		for _, a := range r.Sim.Associations() { // the leader may open a spare meanwhile
+		time.Sleep(anchor.MaxLag)
+		for _, a := range r.Sim.CSTA.Associations() { // the leader may open a spare meanwhile
 			if a.Peer == "node:b" {
 				t.Errorf("before it knows itself, it has opened an association on link %d", a.Link)
 			}
 		}
 		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", BootId: "2"}}}})
-		time.Sleep(mirror.Quiet)
+		time.Sleep(anchor.MaxLag)
 		if l, want := b.Link("l1"), len(r.Sim.Truth().Devices); l.Monitors != want {
 			t.Errorf("then: %s with %d monitors, want %d", l.State, l.Monitors, want)
 		}
@@ -143,14 +141,14 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 // leader's death the state is right all the same.
 func TestHotStandby_Divergence(t *testing.T) {
 	for name, c := range short.FirstNamed(map[string]struct {
-		adjust  func(o *links.Options)              // of the standby's node
+		adjust  func(o *linktest.Setup)             // of the standby's node
 		plant   func(t *testing.T, r *linktest.Rig) // under traffic
 		counted bool
 	}{
 		// What took effect is seen in another order than the standby heard it.
-		"reordered": {adjust: func(o *links.Options) {
-			applied := o.Applied
-			o.Applied = func(fn func(*fsmpb.Fact)) func() {
+		"reordered": {adjust: func(o *linktest.Setup) {
+			applied := o.WatchFacts
+			o.WatchFacts = func(fn func(*fsmpb.Fact)) func() {
 				var held *fsmpb.Fact
 				n := 0
 				return applied(func(f *fsmpb.Fact) {
@@ -169,9 +167,9 @@ func TestHotStandby_Divergence(t *testing.T) {
 			}
 		}, counted: true},
 		// The standby heard what never took effect.
-		"lost": {adjust: func(o *links.Options) {
-			applied := o.Applied
-			o.Applied = func(fn func(*fsmpb.Fact)) func() {
+		"lost": {adjust: func(o *linktest.Setup) {
+			applied := o.WatchFacts
+			o.WatchFacts = func(fn func(*fsmpb.Fact)) func() {
 				n := 0
 				return applied(func(f *fsmpb.Fact) {
 					if n++; n%25 != 0 {
@@ -210,11 +208,11 @@ func TestHotStandby_Divergence(t *testing.T) {
 					n.Start()
 				}
 				r.Begin("a")
-				time.Sleep(2 * mirror.Quiet)
+				time.Sleep(2 * anchor.MaxLag)
 				if c.plant != nil {
 					c.plant(t, r)
 				}
-				time.Sleep(2 * mirror.Quiet)
+				time.Sleep(2 * anchor.MaxLag)
 				mismatches := r.Nodes["b"].Link("l1").Mismatches
 				r.Nodes["a"].Kill()
 				time.Sleep(time.Second)
@@ -251,7 +249,7 @@ func TestTakeoverOfAnIdleSwitch(t *testing.T) {
 				}, "a", "b")
 				defer r.Close()
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				r.Nodes["a"].Kill()
 				call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
 				r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 const (
@@ -39,7 +39,7 @@ type hotStandby struct {
 func newHotStandby(c *connection, sink *factsink.Sink) *hotStandby {
 	m := c.link.m
 	c.proof.Start(sink.Context(), true)
-	c.conn.Lead(sink)
+	c.conn.SetSink(sink)
 	return &hotStandby{c: c, sink: sink, monitors: standbyMonitors{
 		conn: c.conn, results: work.NewMailbox(), released: &m.released, lagging: m.catchingUp, jobs: make(map[string]*standbyMonitor),
 	}}
@@ -58,8 +58,8 @@ func (h *hotStandby) stop() {
 }
 
 func (h *hotStandby) readOnTicks(on bool) {
-	if reader := h.c.conn.Abilities().TickReader; reader != nil {
-		reader.ReadOnTicks(on)
+	if readOnTicks := h.c.conn.Capabilities().ReadOnTicks; readOnTicks != nil {
+		readOnTicks(on)
 	}
 }
 
@@ -67,19 +67,19 @@ func (h *hotStandby) readOnTicks(on bool) {
 func (h *hotStandby) end() {
 	h.stop()
 	h.running.Wait()
-	h.c.conn.Lead(nil)
+	h.c.conn.SetSink(nil)
 	h.sink.Close()
 }
 
 // run starts and stops monitors until ctx ends. It leaves them running.
 func (h *hotStandby) run(ctx context.Context) {
-	replica := h.c.link.m.o.Replica
+	group := h.c.link.m.o.Group
 	sweep := time.NewTicker(standbySweep)
 	defer sweep.Stop()
 	for {
-		changed := replica.Changed()
+		changed := group.Changed()
 		h.monitors.results.Run()
-		v, sw := replica.View(), h.c.link.config.Load().Switch
+		v, sw := group.View(), h.c.link.config.Load().Switch
 		postponed := h.monitors.step(v, sw)
 		h.c.health.NoteMonitors(health.Monitors{Count: len(h.monitors.jobs), Complete: h.monitors.complete(v, sw), Limited: h.monitors.limited})
 		select {
@@ -106,7 +106,7 @@ func (h *hotStandby) run(ctx context.Context) {
 
 // sweep reports the differences between this connection's events and the active link's.
 func (h *hotStandby) sweep(ctx context.Context) {
-	l, v := h.c.link, h.c.link.m.o.Replica.View()
+	l, v := h.c.link, h.c.link.m.o.Group.View()
 	h.watchActive(v)
 	h.updateMark(ctx, v)
 	mismatches := h.c.proof.Sweep(v)

@@ -10,11 +10,10 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -46,7 +45,7 @@ func takeoverWork(r *linktest.Rig, old, next string, gap func()) (before, monito
 	r.Nodes[next].Lead()
 	r.Await(5*time.Second, "the next leader", linktest.ServedBy(next))
 	r.Revive(old)
-	time.Sleep(2 * mirror.Quiet)
+	time.Sleep(2 * anchor.MaxLag)
 	mu.Lock()
 	defer mu.Unlock()
 	return before, monitors
@@ -61,7 +60,7 @@ func TestTakeoverWorkIsIndependentOfSize(t *testing.T) {
 					defer r.Close()
 					r.Configure("relay", relay)
 					r.Begin("a")
-					time.Sleep(2 * mirror.Quiet)
+					time.Sleep(2 * anchor.MaxLag)
 					r.Do(switchsim.Move{Action: "dial", Device: "1902", To: "1903"})
 					time.Sleep(time.Second)
 					// The third leader's standby began in an epoch that had itself inherited.
@@ -90,11 +89,11 @@ func TestTakeoverStartsWhatTheStandbyLacks(t *testing.T) {
 		r := linktest.New(t, nil, "a", "b")
 		defer r.Close()
 		r.Begin("a")
-		time.Sleep(2 * mirror.Quiet)
+		time.Sleep(2 * anchor.MaxLag)
 		_, monitors := takeoverWork(r, "a", "b", func() {
 			conn, _, stop := r.Nodes["b"].Links.StandbyOf("l1")
 			stop() // or it would restart the monitor
-			conn.Unwatch("1905", func() {})
+			conn.StopMonitor("1905", func() {})
 		})
 		if got, want := r.Nodes["b"].Link("l1").Monitors, len(r.Sim.Truth().Devices); got != want || monitors != 1 {
 			t.Errorf("%d of %d monitors are up, after %d monitor facts; want all, after 1", got, want, monitors)
@@ -113,7 +112,7 @@ func TestReelectedLeaderKeepsCallIDs(t *testing.T) {
 		r.Begin("a")
 		r.Do(switchsim.Move{Action: "inbound", To: "1900"})
 		r.Do(switchsim.Move{Action: "answer", Device: "1900"})
-		time.Sleep(2 * mirror.Quiet)
+		time.Sleep(2 * anchor.MaxLag)
 		before := r.Epoch()
 		r.Nodes["a"].Resign()
 		time.Sleep(100 * time.Millisecond)

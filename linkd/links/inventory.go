@@ -8,7 +8,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/transport/ami/inventory"
 )
 
@@ -16,7 +16,7 @@ import (
 // It logs in beside the link's own connection, so that long lists delay no event. A link that fails is a
 // warning if another works.
 func (m *Manager) Discover(ctx context.Context, name string, contexts []string) (driver.Inventory, error) {
-	sw, _ := m.o.Replica.View().Switch(name)
+	sw, _ := m.o.Group.View().Switch(name)
 	discover := m.o.Drivers.Named(sw.GetProtocol()).Discover
 	if discover == nil {
 		return driver.Inventory{}, fmt.Errorf("protocol %s of switch %s cannot list DNs: use linkctl dn import", sw.GetProtocol(), name)
@@ -35,7 +35,6 @@ func (m *Manager) Discover(ctx context.Context, name string, contexts []string) 
 			continue
 		}
 		side := m.sideLink(l.config.Load(), info.Via)
-		side.State = driverState{m: m, sw: name}
 		found, err := discover(ctx, side, contexts)
 		if err != nil {
 			failure = fmt.Errorf("link %s on node %s: %w", info.Name, m.o.NodeID, err)
@@ -66,8 +65,10 @@ func (m *Manager) discoveryLinks(sw string) []LinkInfo {
 
 // sideLink describes a further connection with a link's settings and credentials, through node via if that is set.
 func (m *Manager) sideLink(c *config, via string) *driver.Link {
-	l := &driver.Link{
+	return &driver.Link{
 		Name: c.Name, Switch: c.Switch, Address: c.Address, Options: options(c.sw, c.Link), Limits: c.settings.limits(),
+		State:     driverState{m: m, sw: c.Switch},
+		TokenFile: m.o.Credentials.TokenFile(c.Switch), Files: m.o.Credentials.Files(c.Switch),
 		Password: func() (string, error) { return m.password(c.Switch) },
 		LoggedIn: func(err error) { m.noteLogin(c.Name, err) },
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
@@ -79,11 +80,4 @@ func (m *Manager) sideLink(c *config, via string) *driver.Link {
 			return m.o.Dial(ctx, address)
 		},
 	}
-	if m.o.TokenFile != nil {
-		l.TokenFile = m.o.TokenFile(c.Switch)
-	}
-	if m.o.Files != nil {
-		l.Files = m.o.Files(c.Switch)
-	}
-	return l
 }

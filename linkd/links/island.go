@@ -40,7 +40,7 @@ func (m *Manager) islandNodeOf(sw *fsm.Switch) islandNode {
 	if id == "" {
 		return islandNode{}
 	}
-	v := m.o.Replica.View()
+	v := m.o.Group.View()
 	n, _ := v.Node(id)
 	return islandNode{boot: n.GetBootId(), cutOff: n.GetCutOff(), merged: n.GetIslandTakenIn(), home: v.Home(id, n.GetIslandTakenIn())}
 }
@@ -63,14 +63,14 @@ func (c *connection) wrongPath() error {
 
 // openThroughIsland opens the link through its required tunnel.
 func (l *link) openThroughIsland(ctx context.Context, c *config, node string) (*connection, error) {
-	if l.m.o.Relay == nil || !l.m.leads() {
+	if !l.m.leads() {
 		return nil, fmt.Errorf("%w: only the leader opens it, through island node %s", errNotReached, node)
 	}
 	if l.m.islandNodeOf(c.sw).cutOff {
 		return nil, errCutOff
 	}
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
-		for other := range l.m.o.Replica.View().Links() {
+		for other := range l.m.o.Group.View().Links() {
 			if other.Switch == c.Switch && other.Address == address {
 				return l.m.dialThrough(ctx, node, other.Name, address)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -39,7 +39,7 @@ func TestOnlyThroughTheIslandsNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Rate, o.Speed = 5, 4 }, "a", "b", "c")
 		defer r.Close()
-		r.Reaching(true)
+		r.AllowTunnels()
 		for _, n := range r.Nodes {
 			n.Start()
 		}
@@ -103,15 +103,13 @@ func TestALeaderWaitsForItsLinks(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a")
 		defer r.Close()
 		n := r.Nodes["a"]
-		var options links.Options
-		n.Adjust = func(o *links.Options) { options = *o }
 		n.Start()
 		time.Sleep(time.Second)
 		r.Begin("a")
 		n.Kill()
 		r.Revive("a")
 		early, cancel := context.WithCancel(r.Context)
-		r.Work.Go(func() { _ = links.New(options).Lead(early, r.Log.NextTerm()) })
+		r.Work.Go(func() { _ = n.NewManager().Lead(early, r.Log.NextTerm()) })
 		synctest.Sleep(time.Second)
 		cancel()
 		if sw, _ := r.State().Switch("sw"); !sw.LinkUp {

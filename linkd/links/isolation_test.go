@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -26,7 +26,7 @@ func TestLeaderWithoutAQuorumReadsOn(t *testing.T) {
 			r := linktest.NewUnstarted(t, tc.limit, "a", "b")
 			defer r.Close()
 			var isolated atomic.Bool
-			r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) { o.Isolated = isolated.Load })
+			r.LeadWithTransfers(func(_ *linktest.Node, o *linktest.Setup) { o.Isolated = isolated.Load })
 			r.Client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_RegisterRouter{RegisterRouter: &fsmpb.RegisterRouter{Device: "6000"}}})
 			time.Sleep(time.Second)
 			a, start := r.Nodes["a"], r.Now()

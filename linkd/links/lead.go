@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/selection"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
+	"github.com/holdline/holdline/linkd/links/selection"
 )
 
 // Lead keeps one link of each switch active, for the leader of a Raft term. Call it after gaining
@@ -29,7 +29,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	awaitPlacer := m.placer.Lead(ctx, term)
 	defer awaitPlacer()
 	for {
-		changed := m.o.Replica.Changed()
+		changed := m.o.Group.Changed()
 		m.updateLeaders(ctx, term, &wg)
 		select {
 		case <-changed:
@@ -41,11 +41,11 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 
 // updateLeaders starts a switchLeader for each new switch, and stops those of removed ones.
 func (m *Manager) updateLeaders(ctx context.Context, term uint64, wg *sync.WaitGroup) {
-	v := m.o.Replica.View()
+	v := m.o.Group.View()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for sw := range v.Switches() {
-		if m.leaders[sw.Name] != nil || !m.drives(sw, v) {
+		if m.leaders[sw.Name] != nil || !m.drives(sw) {
 			continue
 		}
 		own, cancel := context.WithCancel(ctx)

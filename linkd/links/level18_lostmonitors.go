@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/active"
 )
 
 // Below fsm.LevelStoppedLinks, a leader denies a report unless its link has had no event for active.MissedAfter.

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/evidence"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
-	"github.com/holdline/holdline/linkd/links/internal/certwatch"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/drivers/driver/evidence"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/health/certwatch"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 // State is a link's state on one node, as operators see it.

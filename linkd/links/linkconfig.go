@@ -14,7 +14,7 @@ type config struct {
 	settings Settings
 	siblings []*fsm.Link // all links of the switch, including this one
 	island   islandNode
-	// ownSubscriptions is contract.Host.Wanted, which also depends on the feature level and the members.
+	// ownSubscriptions is driver.Host.Wanted, which also depends on the members.
 	ownSubscriptions bool
 }
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // A site whose nodes are lost may still have its PBX and its phones. The leader therefore commits the
@@ -27,14 +27,14 @@ const (
 // reportLinkedSites keeps the switch's LinkedSites up to date until ctx ends.
 func (s *switchLeader) reportLinkedSites(ctx context.Context) {
 	lastLinked := make(map[string]time.Time)
-	inherited, _ := s.m.o.Replica.View().Switch(s.sw)
+	inherited, _ := s.m.o.Group.View().Switch(s.sw)
 	for _, site := range inherited.GetLinkedSites() {
 		lastLinked[site] = time.Now()
 	}
 	for ; ctx.Err() == nil; clock.Sleep(ctx, linkedSitesEvery) {
-		v := s.m.o.Replica.View()
+		v := s.m.o.Group.View()
 		sw, ok := v.Switch(s.sw)
-		if !ok || v.Level() < fsm.LevelReachableSignOns || v.Island() != nil {
+		if !ok || v.Island() != nil {
 			continue
 		}
 		maps.DeleteFunc(lastLinked, func(_ string, at time.Time) bool { return time.Since(at) > linkedSiteGrace })
@@ -73,8 +73,8 @@ func (l *link) countsAsWorking(v *fsm.State, sw *fsm.Switch) bool {
 // vouchesForSite reports whether only the link can show that its site is alive: the site has nodes, and
 // none of them is reachable.
 func (l *link) vouchesForSite() bool {
-	v, site := l.m.o.Replica.View(), l.site()
-	if v.Level() < fsm.LevelReachableSignOns || v.Island() != nil || !v.CutOff(site) {
+	v, site := l.m.o.Group.View(), l.site()
+	if v.Island() != nil || !v.CutOff(site) {
 		return false
 	}
 	for n := range v.Nodes() {

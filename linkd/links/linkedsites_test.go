@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -65,14 +65,12 @@ func TestSiteWithoutNodesIsLinkedWhileItsLinkWorks(t *testing.T) {
 	})
 }
 
-func TestLinkWithoutASiteIsReportedOnlyAtItsLevel(t *testing.T) {
+func TestLinkWithoutASiteCountsForAnySite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := linktest.NewUnstartedAt(t, fsm.LevelReachableSignOns-1, nil, "a")
+		r := linktest.NewUnstarted(t, nil, "a")
 		defer r.Close()
 		r.Nodes["a"].Start()
 		r.Begin("a")
-		stayLinked(r)
-		r.Raise(fsm.LevelReachableSignOns)
 		r.Await(time.Second, "any site", linkedAt(""))
 	})
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/active"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
-	"github.com/holdline/holdline/linkd/links/internal/placer"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/active"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/placer"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 // Manager keeps this node's links.
@@ -53,29 +53,24 @@ type Manager struct {
 func New(o Options) *Manager {
 	none, cancel := context.WithCancel(context.Background())
 	cancel() // a leader may come and go before Run
-	o = o.withDefaults()
 	m := &Manager{
 		run: none, reloaded: work.NewSignal(), rationed: work.NewSignal(), looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		links: make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
 	}
 	m.scouts.last = make(map[route]*scout)
-	m.budgets.Node, m.budgets.View = o.NodeID, localLinks{m}.View
+	m.budgets.Node, m.budgets.View = o.NodeID, o.Group.View
 	m.placer = placer.New(placer.Options{
-		NodeID: o.NodeID, Local: localLinks{m}, Tunnels: o.Relay != nil, Tasks: &m.wg, Logger: m.log,
+		NodeID: o.NodeID, Local: localLinks{m}, Peers: o.Peers, Tasks: &m.wg, Logger: m.log,
 		Policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
-		Survey: o.Survey, Reach: o.Reach, HandOver: o.HandOver, Busy: o.Busy, SlowDisk: o.SlowDisk,
-		Advancing: o.Advancing, Detoured: o.Detoured, Ended: o.Ended, Unheard: o.Unheard, Votes: o.Votes,
 	})
 	m.active = &active.Node{
-		Replica: o.Replica, Propose: m.propose, HandOn: m.handOn, Secrets: o.Secrets, Clock: o.Clock, LogMS: localLinks{m}.LogMS,
+		Replica: o.Group, Propose: m.propose, HandOn: m.handOn, Secrets: o.Group, Clock: o.Clock, LogMS: o.Group.NowMS,
 		Overloaded: m.placer.Overloaded, LastEvent: m.placer.LastEvent, Release: m.releaseMonitors,
-		Tasks: &m.wg, Logger: m.log, Metrics: m.metrics, Mark: o.Mark, SkipResync: o.SkipResync,
+		Tasks: &m.wg, Logger: m.log, Metrics: m.metrics, Mark: o.Timeline.Mark, SkipResync: o.SkipResync,
 	}
-	if o.Metrics != nil {
-		if err := o.Metrics.Register(gauges{m}); err != nil {
-			m.log.Error("link state metrics not exported", "error", err)
-		}
+	if err := o.Metrics.Register(gauges{m}); err != nil {
+		m.log.Error("link state metrics not exported", "error", err)
 	}
 	return m
 }
@@ -98,15 +93,15 @@ func (m *Manager) Run(ctx context.Context) error {
 	check := time.NewTicker(followCheck)
 	defer check.Stop()
 	for first := true; ; first = false {
-		own, applied := m.change(), m.o.Replica.Changed()
-		m.provision(ctx, m.o.Replica.View())
+		own, applied := m.change(), m.o.Group.Changed()
+		m.provision(ctx, m.o.Group.View())
 		if first {
 			close(m.looked)
 		}
 		select { // the state changes a thousand times a second, and this seldom matters
 		case <-own:
 			continue
-		case <-time.After(provisionPause(m.o.Replica.View())):
+		case <-time.After(provisionPause(m.o.Group.View())):
 		case <-ctx.Done():
 		}
 		select {
@@ -121,8 +116,8 @@ func (m *Manager) Run(ctx context.Context) error {
 }
 
 // drives tells whether there is a driver for a switch.
-func (m *Manager) drives(sw *fsm.Switch, v *fsm.State) bool {
-	_, ok := m.o.Drivers.Find(sw.Protocol, v.Level())
+func (m *Manager) drives(sw *fsm.Switch) bool {
+	_, ok := m.o.Drivers.Find(sw.Protocol)
 	return ok
 }
 
@@ -143,7 +138,7 @@ func provisionPause(v *fsm.State) (pause time.Duration) {
 // have been removed since, or lack a trial's budget.
 func (m *Manager) predatesBoot(v *fsm.State) bool {
 	self, _ := v.Node(m.o.NodeID)
-	return m.o.Boot != "" && self.GetBootId() != m.o.Boot && m.current.Load() == nil
+	return self.GetBootId() != m.o.Boot && m.current.Load() == nil
 }
 
 // provision makes the links what the state wants.
@@ -160,7 +155,7 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 	}
 	for p := range v.Links() {
 		sw, ok := v.Switch(p.Switch)
-		if !ok || !m.drives(sw, v) {
+		if !ok || !m.drives(sw) {
 			continue
 		}
 		seen[p.Name] = true
@@ -284,7 +279,7 @@ func (m *Manager) wake() {
 
 // propose puts a command into the log and logs what went wrong.
 func (m *Manager) propose(ctx context.Context, what string, c *fsmpb.Command) (fsm.Result, error) {
-	r, err := m.o.Log.Propose(ctx, c)
+	r, err := m.o.Group.Propose(ctx, c)
 	var refused *fsm.Refusal
 	switch {
 	case errors.As(err, &refused):
@@ -300,17 +295,14 @@ func (m *Manager) report(ctx context.Context, r *fsmpb.LinkReport) {
 	_, _ = m.propose(ctx, "link report", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: r}})
 }
 
-// handOn is active.Node.HandOn. A log that cannot carry secrets gets the command alone.
+// handOn is active.Node.HandOn.
 func (m *Manager) handOn(ctx context.Context, c *fsmpb.Command, secret *fsmpb.Secret) {
 	const what = "pass a request to the next leader"
-	log, ok := m.o.Log.(interface {
-		HandOn(context.Context, *fsmpb.Command, *fsmpb.Secret) error
-	})
-	if !ok || secret == nil {
+	if secret == nil {
 		_, _ = m.propose(ctx, what, c)
 		return
 	}
-	if err := log.HandOn(ctx, c, secret); err != nil && ctx.Err() == nil {
+	if err := m.o.Group.HandOn(ctx, c, secret); err != nil && ctx.Err() == nil {
 		m.log.Warn("command not committed", "command", what, "error", err)
 	}
 }

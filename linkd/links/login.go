@@ -6,9 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 )
 
 // A switch with one link may reject a login without a reason while it still counts a dead association.
@@ -31,22 +30,22 @@ type rejection struct {
 // countRejection commits an unexplained rejection of the leader's login while its switch has no working
 // link, and reports whether the login is to be retried. It is only if a link has worked lately.
 func (l *link) countRejection(ctx context.Context, err error) bool {
-	v := l.m.o.Replica.View()
+	v := l.m.o.Group.View()
 	sw, _ := v.Switch(l.config.Load().Switch)
-	if !errors.Is(err, driver.ErrUnexplained) || v.Level() < fsm.LevelLoginRetries || sw.GetEpoch() == 0 || !l.m.leads() || l.m.otherWorks(l) {
+	if !errors.Is(err, driver.ErrDeniedWithoutReason) || sw.GetEpoch() == 0 || !l.m.leads() || l.m.otherWorks(l) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginRetries[0])
 	defer cancel()
 	_, err = l.m.propose(ctx, "rejected login", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: l.name, Rejected: true}}})
-	now := l.m.o.Replica.View().TimeMS() // the commit has advanced the log time
+	now := l.m.o.Group.View().TimeMS() // the commit has advanced the log time
 	return err == nil && (sw.LinkUp || now-sw.SinceMs < deadAssociationLife.Milliseconds())
 }
 
 // loginDue is the earliest time for the link's next login, by the rejections of all its switch's links.
 // Those from before this process do not count, so that a restart tries a new password at once.
 func (l *link) loginDue() time.Time {
-	v := l.m.o.Replica.View()
+	v := l.m.o.Group.View()
 	own, _ := v.Link(l.name)
 	if own.GetRejections() == 0 {
 		return l.revokedLoginDue()
@@ -77,7 +76,7 @@ type denial struct {
 }
 
 func isWrongPassword(err error) bool {
-	return errors.Is(err, driver.ErrDenied) && !errors.Is(err, driver.ErrUnexplained)
+	return errors.Is(err, driver.ErrDenied) && !errors.Is(err, driver.ErrDeniedWithoutReason)
 }
 
 // noteDenial records a rejected login that countRejection does not retry, and returns the pause after it.

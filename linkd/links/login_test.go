@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 func TestUnexplainedRejectionIsRetriedThreeTimes(t *testing.T) {
-	unexplained := fmt.Errorf("%w: %w", driver.ErrDenied, driver.ErrUnexplained)
+	unexplained := fmt.Errorf("%w: %w", driver.ErrDenied, driver.ErrDeniedWithoutReason)
 	for name, test := range map[string]struct {
 		err             error
 		rejections      int32
@@ -41,7 +41,7 @@ func TestUnexplainedRejectionIsRetriedThreeTimes(t *testing.T) {
 				var logins atomic.Int32
 				reachable := time.Now().Add(test.outage)
 				for _, n := range r.Nodes {
-					n.Adjust = func(o *links.Options) {
+					n.Adjust = func(o *linktest.Setup) {
 						o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 							if n.ID != "a" && time.Now().Before(reachable) {
 								return nil, net.ErrClosed

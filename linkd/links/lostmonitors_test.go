@@ -6,9 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -20,7 +19,7 @@ func TestSwitchForgetsMonitors(t *testing.T) {
 		r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
 		defer r.Close()
 		r.Begin("a")
-		time.Sleep(3 * mirror.Quiet)
+		time.Sleep(3 * anchor.MaxLag)
 		epoch := r.Epoch()
 		for _, x := range r.Sim.CSTA.Associations() {
 			if x.Peer == "node:a" {
@@ -51,11 +50,11 @@ func TestCutOffStandbyBlamesNoLink(t *testing.T) {
 		b := r.Nodes["b"]
 		var follows atomic.Bool
 		follows.Store(true)
-		b.Adjust = func(o *links.Options) { o.Follows = follows.Load }
+		b.Adjust = func(o *linktest.Setup) { o.LeaderKnown = follows.Load }
 		r.Nodes["a"].Start()
 		b.Start()
 		r.Begin("a")
-		time.Sleep(3 * mirror.Quiet)
+		time.Sleep(3 * anchor.MaxLag)
 		epoch := r.Epoch()
 		b.Deafen()
 		follows.Store(false)

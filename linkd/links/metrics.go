@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -17,10 +17,8 @@ func newMetrics(to prometheus.Registerer, log hclog.Logger) *metrics {
 		v := prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "holdline", Subsystem: "link", Name: name, Help: help,
 		}, append([]string{"link"}, labels...))
-		if to != nil {
-			if err := to.Register(v); err != nil {
-				log.Error("link metric not exported", "error", err)
-			}
+		if err := to.Register(v); err != nil {
+			log.Error("link metric not exported", "error", err)
 		}
 		return v
 	}

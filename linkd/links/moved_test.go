@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"google.golang.org/protobuf/proto"
@@ -32,7 +32,7 @@ func TestMovedLinks_LoseNothing(t *testing.T) {
 					n.Start()
 				}
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				start, total := r.Now(), 0
 				for i := range 2 {
 					if apart > 0 { // an answer is waited for before the link is left
@@ -47,7 +47,7 @@ func TestMovedLinks_LoseNothing(t *testing.T) {
 					move(r, first)
 					time.Sleep(apart)
 					move(r, second)
-					time.Sleep(3*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
+					time.Sleep(3*anchor.MaxLag + time.Duration(i)*137*time.Millisecond)
 					r.Sim.SetRate(0) // the switch remembers a part of its history only
 					time.Sleep(time.Second)
 					total += r.SameEvents(start)

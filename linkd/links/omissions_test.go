@@ -8,9 +8,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
@@ -27,7 +26,7 @@ func runOffice(t *testing.T, level uint32, variety cstaface.Variety, test func(*
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstartedAt(t, level, func(o *switchsim.Options) { o.Agents, o.CSTA.Variety = 2, variety }, "a", "b", "c")
 		defer r.Close()
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithTransfers(nil)
 		test(&office{Rig: r, start: r.Now(), epoch: r.Epoch()})
 	})
 }
@@ -50,6 +49,16 @@ func (o *office) hole(link int, during time.Duration) {
 	o.Fault(switchsim.Fault{Kind: "lose", Link: link})
 }
 
+// stopActiveAssociation has the switch send no more events on it, but on the other associations of l1.
+func (o *office) stopActiveAssociation() {
+	active, _ := o.State().Link("l1") // a change of link can move leadership
+	for _, x := range o.Sim.CSTA.Associations() {
+		if x.Peer == "node:"+active.Node && x.Link == 1 {
+			o.Fault(switchsim.Fault{Kind: "deafen", Link: x.Link, Association: x.ID})
+		}
+	}
+}
+
 // want compares the changes of link and the devices with messagesLost since the start.
 func (o *office) want(changes uint64, gaps int) {
 	o.T.Helper()
@@ -66,6 +75,20 @@ func TestHoleOfFourSecondsLosesNothing(t *testing.T) {
 			o.want(2*round+2, 0) // with the failback
 		}
 		o.SameEvents(o.start)
+	})
+}
+
+// Its events could not be claimed, so an early change would turn a link that is only late into a gap.
+func TestDrainedStandbyHasNoLinkLeftEarly(t *testing.T) {
+	runOffice(t, fsm.MaxLevel, cstaface.Variety{}, func(o *office) {
+		for _, id := range []string{"b", "c"} {
+			o.Must(&fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: id, Drained: true}}})
+		}
+		o.Net.Cut("node:a", "switch:2")
+		o.call(20 * time.Second)
+		o.stopActiveAssociation()
+		o.call(14 * time.Second)
+		o.want(0, 0)
 	})
 }
 
@@ -126,20 +149,12 @@ func TestSnapshotForAnOverdueRequestDoesNotOvertakeTheBacklog(t *testing.T) {
 // Only the leader's association lacks the events, so no standby can show that they were not merely late.
 func TestLinkThatMayHaveBeenLateCausesOneEarlyChangeAnHour(t *testing.T) {
 	runOffice(t, fsm.MaxLevel, cstaface.Variety{}, func(o *office) {
-		stopActiveAssociation := func() {
-			active, _ := o.State().Link("l1") // a change of link can move leadership
-			for _, x := range o.Sim.CSTA.Associations() {
-				if x.Peer == "node:"+active.Node && x.Link == 1 {
-					o.Fault(switchsim.Fault{Kind: "deafen", Link: x.Link, Association: x.ID})
-				}
-			}
-		}
-		stopActiveAssociation()
+		o.stopActiveAssociation()
 		o.call(2 * time.Second)
 		o.want(1, 0)
 		o.call(90 * time.Second)
 		o.want(2, 0) // the failback
-		stopActiveAssociation()
+		o.stopActiveAssociation()
 		o.call(14 * time.Second)
 		o.want(2, 0)
 		o.call(2 * time.Second)

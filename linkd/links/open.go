@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 )
 
 // errNotReached marks an attempt in which no TCP connection came about.
@@ -55,7 +55,7 @@ func (l *link) open(ctx context.Context, c *config) (*connection, error) {
 
 // mayTunnel reports whether the link may use any other node's path.
 func (l *link) mayTunnel(c *config) bool {
-	return l.m.o.Relay != nil && l.m.leads() && c.sw.Island == ""
+	return l.m.leads() && c.sw.Island == ""
 }
 
 // openBy has the driver open the link. dial connects to the link's address, through node via if that is
@@ -81,7 +81,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 		return nc, err
 	}
 	own.Reached = func() { reached.Store(true) }
-	own.Trace = l.m.o.Trace.Link(d.Said, c.Switch, l.name)
+	own.Trace = l.m.o.Trace.Link(d.TraceDecoder, c.Switch, l.name)
 	conn, err := d.Open(ctx, own)
 	if err == nil {
 		l.m.noteLogin(l.name, nil)
@@ -94,7 +94,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 }
 
 func (m *Manager) driverOf(c *config) (driver.Protocol, error) {
-	d, ok := m.o.Drivers.Find(c.sw.Protocol, m.o.Replica.View().Level())
+	d, ok := m.o.Drivers.Find(c.sw.Protocol)
 	if !ok {
 		return d, fmt.Errorf("no driver for protocol %q", c.sw.Protocol)
 	}
@@ -103,21 +103,19 @@ func (m *Manager) driverOf(c *config) (driver.Protocol, error) {
 
 // driverLink describes the link to its driver, except for Dial, Reached and Trace.
 func (l *link) driverLink(c *config, via string) *driver.Link {
-	v := l.m.o.Replica.View()
+	v := l.m.o.Group.View()
 	own := &driver.Link{
 		Name: l.name, Switch: c.Switch, Cluster: v.ClusterID(), Address: c.Address, Options: options(c.sw, c.Link), Application: c.settings.Application, Limits: c.settings.limits(),
 		Password: l.presentPassword,
-		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
+		State:    driverState{l.m, c.Switch, l.name}, CountAnomaly: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
-	own.Relay, own.MayOverhear = messageRelay{l}, l.m.mayOverhear(c.Switch)
+	own.Relay, own.MayObserve = messageRelay{l}, l.m.mayOverhear(c.Switch)
 	own.Siblings, own.Shared, own.Via = l.siblingConns, &l.m.shared, via
-	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
+	own.Observations = func() []*driver.Request { return l.m.overheard(c.Switch) }
 	if l.isServer {
 		forServer(own, driverState{l.m, c.Switch, l.name})
 	}
-	if l.m.o.Files != nil {
-		own.Files = l.m.o.Files(c.Switch)
-	}
+	own.Files, own.TokenFile = l.m.o.Credentials.Files(c.Switch), l.m.o.Credentials.TokenFile(c.Switch)
 	for o := range v.Links() { // by name
 		if o.Switch == c.Switch {
 			if o.Name == l.name {
@@ -128,10 +126,7 @@ func (l *link) driverLink(c *config, via string) *driver.Link {
 	}
 	own.Alternatives = func() []string { return l.addressesBeside(c.Address) }
 	own.Memory = &l.memory
-	own.WatchTLS = l.certificates.Config
-	if l.m.o.TokenFile != nil {
-		own.TokenFile = l.m.o.TokenFile(c.Switch)
-	}
+	own.WrapTLS = l.certificates.Config
 	return own
 }
 
@@ -141,7 +136,7 @@ type passwordError struct{ error }
 func (e passwordError) Unwrap() error { return e.error }
 
 func (m *Manager) password(sw string) (string, error) {
-	password, err := m.o.Password(sw)
+	password, err := m.o.Credentials.Password(sw)
 	if err != nil {
 		return "", passwordError{err}
 	}
@@ -162,7 +157,7 @@ func (l *link) addressesBeside(own string) (addresses []string) {
 func (l *link) siblingConns() (conns []driver.Conn) {
 	for _, c := range l.m.connections() {
 		if c.link != l && l.sibling(c.link.name) {
-			conns = append(conns, c.conn.Abilities().Conn)
+			conns = append(conns, c.conn)
 		}
 	}
 	return conns

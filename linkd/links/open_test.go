@@ -16,9 +16,9 @@ func TestLinksEndWithAReset(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	m := New(Options{Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	m := &Manager{o: Options{Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
-	}})
+	}}}
 	c, err := m.dial(t.Context(), l.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -8,146 +8,126 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/vault"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/proposer"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/secret"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/linkd/links/placer"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Replica is this node's copy of the state.
-type Replica interface {
-	View() *fsm.State
-	// Changed is closed when the state next changes.
-	Changed() <-chan struct{}
-	// WaitFor waits until ok says yes to a view.
-	WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error)
-}
-
-// LogTime carries the leader's log time, in ms since the Unix epoch, to the followers with each survey.
-type LogTime interface {
-	NowMS() int64
-	LeaderTime(logMS int64)
-}
-
-// Clock is the time since some fixed moment, suspends of the machine included.
-type Clock interface{ Boottime() time.Duration }
-
-// Options of a Manager. All but those that say otherwise must be set.
+// Options configure a Manager. The caller must set every interface and function.
 type Options struct {
-	NodeID  string
-	Log     proposer.Log
-	Secrets proposer.Secrets
-	Replica Replica
-	Dial    func(ctx context.Context, address string) (net.Conn, error)
-	Clock   Clock
-	Drivers driver.Protocols
-	Logger  hclog.Logger
-
-	// Applied calls fn with each fact that takes effect from now on, in the order
-	// of the log, until stop is called; fn must not wait.
-	Applied func(fn func(*fsmpb.Fact)) (stop func())
-	// Late is called by such a fn, and returns how far behind the leader the fact is applied; nil: never.
-	Late func() time.Duration
-	// LogTime gives Late its reference. May be nil.
-	LogTime LogTime
-	// SteadyMS is the time by which facts are dated: see driver.Date. May be nil.
-	SteadyMS func() (ms int64, ok bool)
-	// Ended tells at once whether another node's process is known to have ended, so that
-	// its connections are closed.
-	Ended func(node string) bool
-	// Vital asks a node for a sign of life, for a moment.
-	Vital func(ctx context.Context, node string) crash.Vital
-	// Follows tells whether this node hears a leader: only then it can say what the driven
-	// link doesn't bring.
-	Follows func() bool
-	// Isolated reports whether this node has been without a leader for the isolation time. May be nil.
-	Isolated func() bool
-	// Busy reports whether events or returning clients are waiting on this node. May be nil.
-	Busy func() bool
-	// SlowDisk reports whether this node's disk is slow, or was a moment ago. May be nil.
-	SlowDisk func() bool
-	// TokenFile gives the path of this node's Bearer token for a switch, or an empty string. May be nil.
-	TokenFile func(sw string) string
-	// Password is that of a switch's user, where its protocol has one. It is never in the
-	// log.
-	Password func(sw string) (string, error)
-	// Files gives the paths that this node's own configuration has for a switch, by setting.
-	// May be nil.
-	Files func(sw string) map[string]string
-	// MayOverhear is checked for as long as a client listens or records. May be nil: then it may.
-	MayOverhear MayOverhear
-	// Vault keeps the secret values of relayed messages. May be nil: then clients get none.
-	Vault *vault.Vault
-	// Mark notes a step of a takeover of a switch.
-	Mark func(step failover.Step, sw string)
-	// Gaps notes how many devices a claim of a switch has left with a gap. May be nil.
-	Gaps func(sw string, devices int)
-
-	// Edge keeps the node from opening and tunnelling links.
-	Edge bool
-	// Metrics may be nil.
-	Metrics prometheus.Registerer
-	// Trace keeps what is said on the links; may be nil.
-	Trace *trace.Ring
-	// Boot is this process's boot ID. Until the state knows it, the state is still
-	// being read from the log, and a follower opens no link. May be empty: then it
-	// doesn't wait.
+	NodeID string
+	// Boot is this process's boot ID. A follower opens no link until the state has that ID for the node,
+	// because an earlier state can have links that were removed since.
 	Boot string
-	// Relay opens a tunnel to a link's switch through another node, which can reach it when
-	// this one can't. May be nil: then links are not tunnelled.
-	Relay func(ctx context.Context, node, link string) (net.Conn, error)
-	// Reach asks another node which switches it has a working link to, HandOver gives
-	// leadership to it. Both may be nil: then leadership stays where it is.
-	Reach    func(ctx context.Context, node string) ([]string, error)
-	HandOver func(ctx context.Context, node string) error
-	// Survey passes a request to another node's Manager.Surveyed, and returns the response. May be
-	// nil: then only Reach is used, a dead link is found by its keepalive, and standbys do not anchor.
-	Survey func(ctx context.Context, node string, request []byte) ([]byte, error)
-	// Advancing reports whether a node has lately stored this leader's entries, so that a failed HandOver
-	// to it is worth repeating. May be nil: it never is.
-	Advancing func(node string) bool
-	// Detoured reports whether this node reaches another only through a third. May be nil.
-	Detoured func(node string) bool
-	// Voters counts the voters. May be nil.
-	Voters func() int
-	// Votes reports whether a node is a voter. May be nil: all are.
-	Votes func(node string) bool
-	// Unheard reports whether the last leader has been silent for as long as its followers allow. May be nil.
-	Unheard func(node string) bool
-	// Unplanned reports whether this node was elected for a term because the leader was silent. May be nil.
-	Unplanned func(term uint64) bool
-	// Nearest moves leadership to the node that is nearest to the switches, and PreferredSite,
-	// which comes first, to a node of that site.
-	Nearest       bool
+	// Edge keeps the node from opening links, and from tunnelling those of other nodes.
+	Edge bool
+
+	Group       Group
+	Peers       Peers
+	Credentials Credentials
+
+	Drivers driver.Protocols
+	// Dial opens a TCP connection to a switch from this node.
+	Dial  func(ctx context.Context, address string) (net.Conn, error)
+	Clock Clock
+	// Vault keeps the secret values of relayed messages out of the Raft log. A nil Vault discards them.
+	Vault *secret.Vault
+
+	// PreferredSite moves leadership to a node of that site. Otherwise Nearest moves it to the node with
+	// the shortest round trip to the switches.
 	PreferredSite string
-	// SkipResync plants a fault: snapshots are never asked for, so that what
-	// changed while nobody listened stays wrong. A drill must find it.
+	Nearest       bool
+
+	Logger   hclog.Logger
+	Metrics  prometheus.Registerer
+	Timeline Timeline
+	// Trace records the messages of all links. A nil Trace records nothing.
+	Trace *trace.Ring
+
+	// SkipResync injects a fault: no device snapshot is requested, so the calls stay wrong after a gap.
 	SkipResync bool
 }
 
-// withDefaults replaces the optional questions that are nil with their documented answers.
-func (o Options) withDefaults() Options {
-	if o.Late == nil {
-		o.Late = func() time.Duration { return 0 }
-	}
-	if o.Unplanned == nil {
-		o.Unplanned = func(uint64) bool { return false }
-	}
-	if o.Votes == nil {
-		o.Votes = func(string) bool { return true }
-	}
-	for _, f := range []*func() bool{&o.Isolated, &o.Busy, &o.SlowDisk} {
-		if *f == nil {
-			*f = func() bool { return false }
-		}
-	}
-	for _, f := range []*func(string) bool{&o.Advancing, &o.Detoured, &o.Unheard} {
-		if *f == nil {
-			*f = func(string) bool { return false }
-		}
-	}
-	return o
+// Group is this node's member of the Raft group that a Manager serves: the cluster's, or an island's.
+// Its methods are safe for concurrent use, and only those that take a context may block.
+type Group interface {
+	proposer.Log
+	proposer.Secrets
+	// HandOn commits a command that passes a client's request to the next leader, and gives that leader
+	// the request's secret.
+	HandOn(context.Context, *fsmpb.Command, *fsmpb.Secret) error
+
+	// View returns the present state, which the caller must not modify.
+	View() *fsm.State
+	// Changed returns a channel that is closed at the next change of the state. The caller must get it
+	// before it calls View, or it can miss a change.
+	Changed() <-chan struct{}
+	// WaitFor returns the first state that ok accepts, or an error once ctx has ended.
+	WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error)
+	// WatchFacts calls fn with each fact that is applied from now on, in the order of the Raft log, until
+	// stop is called. It passes nil after a Raft snapshot. fn must neither block nor modify the fact.
+	WatchFacts(fn func(*fsmpb.Fact)) (stop func())
+
+	// NowMS returns the present log time, in milliseconds since the Unix epoch.
+	NowMS() int64
+	// SteadyMS returns the time by which facts are dated. ok is false until the node knows that time.
+	SteadyMS() (ms int64, ok bool)
+	// LeaderTime takes the leader's NowMS from a survey, as the reference for Late.
+	LeaderTime(logMS int64)
+	// Late returns how long after its proposal the last entry was applied on this node.
+	Late() time.Duration
+
+	// LeaderKnown reports whether this node leads or follows a leader. Without one, the Raft log can lack
+	// events that the active link has delivered, so a standby must not report them as missed.
+	LeaderKnown() bool
+	// Isolated reports whether this node has been without a leader for the isolation time.
+	Isolated() bool
+	// Busy reports whether events or returning clients are waiting on this node. Background work then yields.
+	Busy() bool
+	// SlowDisk reports whether this node's disk is slow, or has just been. Placement then avoids the node.
+	SlowDisk() bool
 }
+
+// Peers are the cluster's other nodes, which its methods name by their IDs. The methods are safe for
+// concurrent use, and only those that take a context may block.
+type Peers interface {
+	placer.Peers
+	// Tunnel passes a request to a node's Manager.DialFor, and returns the connection to the switch.
+	Tunnel(ctx context.Context, node, request string) (net.Conn, error)
+	// Vital probes a node's process. It waits only for as long as a reachable node needs to respond.
+	Vital(ctx context.Context, node string) crash.Vital
+	// Unplanned reports whether this node was elected for a term because the last leader was silent.
+	Unplanned(term uint64) bool
+	// Voters returns the number of Raft voters, including this node.
+	Voters() int
+}
+
+// Credentials are the parts of a switch's configuration that only this node has, and that never enter the
+// Raft log. A reload can change them, so the caller must ask again for each login.
+type Credentials interface {
+	// Password returns the password of a switch's user, or why the node cannot read it.
+	Password(sw string) (string, error)
+	// TokenFile returns the path of a switch's Bearer token, or "" if the node has none.
+	TokenFile(sw string) string
+	// Files returns the paths of a switch's certificates and keys, by the names of their settings.
+	Files(sw string) map[string]string
+	// MayObserve reports whether a client may listen to a call with some devices or, if listens is false,
+	// record it. A driver asks for as long as the client does either, because the client can lose that right.
+	MayObserve(v *fsm.State, sw, client string, listens bool, devices []string) bool
+}
+
+// Timeline records the progress of a failover for operators.
+type Timeline interface {
+	// Mark records that a switch's failover has reached a step.
+	Mark(step failover.Step, sw string)
+	// Gaps records how many devices a claim of a switch has left with a gap.
+	Gaps(sw string, devices int)
+}
+
+// Clock measures the time since a fixed moment, including any time in which the machine was suspended.
+type Clock interface{ Boottime() time.Duration }

@@ -8,7 +8,7 @@ const busyPatience = 4
 
 // patience returns the present factor of those limits.
 func (m *Manager) patience() int {
-	if m.o.Busy() {
+	if m.o.Group.Busy() {
 		return busyPatience
 	}
 	return 1
@@ -19,4 +19,4 @@ const farBehind = 2 * time.Second
 
 // catchingUp reports whether this node needs its CPU time for a backlog of the Raft log. If the leader
 // failed meanwhile, commits would wait for that backlog.
-func (m *Manager) catchingUp() bool { return m.o.Late() >= farBehind && m.o.Busy() }
+func (m *Manager) catchingUp() bool { return m.o.Group.Late() >= farBehind && m.o.Group.Busy() }

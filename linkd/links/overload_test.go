@@ -9,10 +9,10 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/placement"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -23,7 +23,7 @@ func TestResyncYieldsToABusyNode(t *testing.T) {
 			defer r.Close()
 			r.Configure("resync_rate", "10")
 			var busy atomic.Bool
-			r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+			r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 				if n.ID == node {
 					o.Busy = busy.Load
 				}
@@ -57,7 +57,7 @@ func TestMoveToAPreferredSiteWaitsForTheEndOfAnOverload(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
 		var busy atomic.Bool
-		r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) { o.PreferredSite, o.Busy = "east", busy.Load })
+		r.LeadWithTransfers(func(_ *linktest.Node, o *linktest.Setup) { o.PreferredSite, o.Busy = "east", busy.Load })
 		busy.Store(true)
 		epoch := r.Epoch()
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", Site: "east"}}}})
@@ -124,7 +124,7 @@ func TestRestartedNodeStandsByOnceItHasCaughtUp(t *testing.T) {
 		defer r.Close()
 		var late atomic.Int64
 		late.Store(int64(time.Minute))
-		r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+		r.LeadWithTransfers(func(n *linktest.Node, o *linktest.Setup) {
 			if n.ID == "b" {
 				o.Busy, o.Late = func() bool { return true }, func() time.Duration { return time.Duration(late.Load()) }
 			}
@@ -149,7 +149,7 @@ func TestNewStandbyPausesItsMonitorsWhileItsNodeLags(t *testing.T) {
 		r.Configure("requests_per_second", "100")
 		var lags atomic.Bool
 		b := r.Nodes["b"]
-		b.Adjust = func(o *links.Options) { o.Busy, o.Late = lags.Load, func() time.Duration { return links.FarBehind } }
+		b.Adjust = func(o *linktest.Setup) { o.Busy, o.Late = lags.Load, func() time.Duration { return links.FarBehind } }
 		b.Start()
 		r.Await(5*time.Second, "the first monitor", func(*fsm.State) bool { return b.Link("l1").Monitors > 0 })
 		lags.Store(true)
@@ -171,7 +171,7 @@ func TestStandbyAnchorsAlthoughProbesAreAppliedLate(t *testing.T) {
 		b := r.Nodes["b"]
 		const lag = 8 * time.Second // longer than request_timeout
 		late := delayFacts(r, b, lag)
-		b.Adjust = func(o *links.Options) { o.Applied = late }
+		b.Adjust = func(o *linktest.Setup) { o.WatchFacts = late }
 		call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
 		r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
 		b.Start()
@@ -186,7 +186,7 @@ func TestStandbyAnchorsAlthoughProbesAreAppliedLate(t *testing.T) {
 	})
 }
 
-// delayFacts returns an Options.Applied that reports a node's facts late.
+// delayFacts returns a Group.WatchFacts that reports a node's facts late.
 func delayFacts(r *linktest.Rig, n *linktest.Node, lag time.Duration) func(func(*fsmpb.Fact)) func() {
 	type delayed struct {
 		fact *fsmpb.Fact
@@ -243,7 +243,7 @@ func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
 			r := linktest.NewUnstarted(t, nil, "b")
 			defer r.Close()
 			b := r.Nodes["b"]
-			b.Adjust = func(o *links.Options) { o.Busy = func() bool { return busy } }
+			b.Adjust = func(o *linktest.Setup) { o.Busy = func() bool { return busy } }
 			b.Start()
 			time.Sleep(time.Second)
 			_, conn := b.Links.PhaseOf("l1")
@@ -252,7 +252,7 @@ func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
 			surveys := 0
 			for ; conn.Err() == nil && surveys < 100; surveys++ {
 				time.Sleep(placement.SurveyEvery)
-				b.Respond(placement.Survey{Switches: map[string]placement.Activity{"sw": {Steady: time.Hour}}})
+				b.Respond(placement.Survey{Term: r.State().Term(), Switches: map[string]placement.Activity{"sw": {Steady: time.Hour}}})
 				synctest.Wait()
 			}
 			if surveys != want {

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/phase"
 )
 
 // HandingOver is the reason of the LinkReport by which a former leader offers to read its link until the
@@ -49,8 +49,9 @@ func (p *previousLink) observe(v *fsm.State) phase.Previous {
 	}
 	o := phase.Previous{
 		Reading:     p.reading(v),
-		Unheard:     p.m.o.Unheard(p.claimed.Node),
-		Interrupted: p.term > p.claimed.Term && p.m.o.Unplanned(p.term),
+		Pending:     p.hasPendingRequest(v),
+		Unheard:     p.m.o.Peers.Unheard(p.claimed.Node),
+		Interrupted: p.term > p.claimed.Term && p.m.o.Peers.Unplanned(p.term),
 		Silent:      p.vital == crash.Silent,
 		ProbedAt:    p.probedAt,
 		Outdated:    p.term > p.claimed.Term+1,
@@ -74,6 +75,19 @@ func (p *previousLink) reading(v *fsm.State) phase.Reading {
 	return phase.MayBeRead
 }
 
+// hasPendingRequest is phase.Previous.Pending. A leader that changes its link has already awaited the responses.
+func (p *previousLink) hasPendingRequest(v *fsm.State) bool {
+	if p.claimed.Term == p.term {
+		return false
+	}
+	for i := range v.Intents() {
+		if i.Switch == p.claimed.Switch && i.Term == p.claimed.Term && !(i.Waiting || i.Sent || i.Overdue) {
+			return true
+		}
+	}
+	return false
+}
+
 // local reports whether the link is on this node, which needs no probe.
 func (p *previousLink) local() bool { return p.claimed.Node == p.m.o.NodeID }
 
@@ -86,7 +100,7 @@ func (p *previousLink) watch(ctx context.Context, results *work.Mailbox) {
 	p.probing.Go(func() {
 		for ctx.Err() == nil {
 			began := time.Now()
-			vital := p.m.o.Vital(ctx, p.claimed.Node)
+			vital := p.m.o.Peers.Vital(ctx, p.claimed.Node)
 			results.Post(func() { p.vital, p.probedAt = vital, began })
 			clock.Sleep(ctx, vitalEvery)
 		}
@@ -104,7 +118,7 @@ func (p *previousLink) stopWatching() {
 // process is known to have exited.
 func (m *Manager) mayRead(claimed *fsm.Link) bool {
 	if claimed.Node != m.o.NodeID {
-		return !m.o.Ended(claimed.Node)
+		return !m.o.Peers.Ended(claimed.Node)
 	}
 	c := m.connection(claimed.Name)
 	return c != nil && c.duty.Load().epoch == claimed.Epoch

@@ -6,9 +6,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
 )
 
 // proofNode implements standbyproof.Node for one connection.
@@ -17,15 +17,13 @@ type proofNode struct {
 	c *connection
 }
 
-func (n proofNode) View() *fsm.State                 { return n.l.m.o.Replica.View() }
-func (n proofNode) Late() time.Duration              { return n.l.m.o.Late() }
-func (n proofNode) Go(task func())                   { n.l.m.wg.Go(task) }
-func (n proofNode) Probe()                           { n.c.health.Probes.Send() }
-func (n proofNode) AskStatus(f func(responded bool)) { n.c.health.Probes.AskStatus(f) }
+func (n proofNode) View() *fsm.State                     { return n.l.m.o.Group.View() }
+func (n proofNode) Go(task func())                       { n.l.m.wg.Go(task) }
+func (n proofNode) RequestStatus(f func(responded bool)) { n.c.health.Probes.RequestStatus(f) }
 
 func (n proofNode) Watch(f func(*fsmpb.Fact)) (stop func()) {
 	ofSwitch := n.l.switchFilter()
-	return n.l.m.o.Applied(func(fact *fsmpb.Fact) { // which holds the replica's lock
+	return n.l.m.o.Group.WatchFacts(func(fact *fsmpb.Fact) { // which holds the replica's lock
 		if fact == nil || ofSwitch(fact) {
 			f(fact)
 		}
@@ -41,7 +39,7 @@ func (l *link) switchFilter() func(*fsmpb.Fact) bool {
 			return true
 		}
 		if foreign[f.Link] != f.Epoch {
-			if other, _ := l.m.o.Replica.View().Link(f.Link); other.GetSwitch() == l.config.Load().Switch {
+			if other, _ := l.m.o.Group.View().Link(f.Link); other.GetSwitch() == l.config.Load().Switch {
 				return true
 			}
 			foreign[f.Link] = f.Epoch
@@ -54,7 +52,7 @@ func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
 	m, c, v := n.l.m, n.l.config.Load(), n.View()
 	sw, _ := v.Switch(c.Switch)
 	active, ok := v.Link(sw.GetLink())
-	if !ok || !sw.LinkUp || active.Node != m.o.NodeID && m.o.Ended(active.Node) {
+	if !ok || !sw.LinkUp || active.Node != m.o.NodeID && m.o.Peers.Ended(active.Node) {
 		return nil
 	}
 	return func(ctx context.Context, r *anchor.Round) bool {
@@ -64,7 +62,7 @@ func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
 		defer stop()
 		// A new epoch will not log this round's probe.
 		m.wg.Go(func() {
-			_, _ = m.o.Replica.WaitFor(ctx, func(v *fsm.State) bool {
+			_, _ = m.o.Group.WaitFor(ctx, func(v *fsm.State) bool {
 				now, _ := v.Switch(c.Switch)
 				return now.GetEpoch() != sw.Epoch
 			})
@@ -86,11 +84,8 @@ func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
 // applied after all earlier facts, so the timeout counts from the last of those. A node that lags would
 // otherwise finish no round, and parsing and keeping the events of unanchored devices adds to its lag.
 func (n proofNode) afterProbeTimeout(timeout time.Duration, expire func()) (stop func()) {
-	var requestedMS int64
-	if steadyMS := n.l.m.o.SteadyMS; steadyMS != nil {
-		requestedMS, _ = steadyMS()
-		requestedMS += n.Late().Milliseconds() // a lagging node's clock follows the entries that it applies
-	}
+	requestedMS, _ := n.l.m.o.Group.SteadyMS()
+	requestedMS += n.l.m.o.Group.Late().Milliseconds() // a lagging node's clock follows the entries that it applies
 	timer := time.AfterFunc(timeout, expire)
 	unwatch := n.Watch(func(f *fsmpb.Fact) {
 		if ms := f.GetReceivedMs(); ms != 0 && ms < requestedMS {
@@ -138,11 +133,11 @@ func (m *Manager) logProbe(r *placement.Round) {
 		if t == nil || c.config.Switch != r.Switch {
 			continue
 		}
-		if set := c.conn.Abilities().OwnSet; set != nil {
+		if set := c.conn.Capabilities().OwnSubscriptions; set != nil {
 			set.ServeRound(r.Number, r.Devices)
 			continue
 		}
-		c.health.Probes.AskStatus(func(responded bool) {
+		c.health.Probes.RequestStatus(func(responded bool) {
 			lacksEvents := c.health.Examiner.HasDelayedFacts() || work.IsClosed(t.reselected) // from before the probe
 			if responded && !lacksEvents {
 				t.sink.FactIfOpen(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})

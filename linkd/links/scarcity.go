@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/placement"
 )
 
 // Many switches limit their monitors, per device or in all. The active link gets them first: a
@@ -18,8 +18,8 @@ const releaseTime = 10 * time.Minute
 // releaseMonitors is active.Node.Release.
 func (m *Manager) releaseMonitors(ctx context.Context, r *placement.Release) {
 	m.released.add(r)
-	for n := range m.o.Replica.View().CoreNodes() {
-		if n.Id != m.o.NodeID && m.o.Survey != nil {
+	for n := range m.o.Group.View().CoreNodes() {
+		if n.Id != m.o.NodeID {
 			m.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, placement.SurveyLimit)
 				defer cancel()

@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
-	"github.com/holdline/holdline/linkd/links/internal/contract"
-	"github.com/holdline/holdline/linkd/links/internal/health/silence"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver/silence"
+	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 // A scout is a new connection that only shows whether the switch works, while no open one does. It is
@@ -41,6 +40,8 @@ type scoutResult struct {
 	works bool
 	// connected is true if the route has worked, even if the switch has then refused or been slow.
 	connected bool
+	// unreachableSince is silence.Scout.UnreachableSince.
+	unreachableSince time.Time
 	// denied is true if the switch has rejected the login.
 	denied   bool
 	instance silence.Instance
@@ -63,13 +64,21 @@ func (s *scouts) forget(r route) {
 	delete(s.last, r)
 }
 
-// sendScouts tries each route on which the connection could be replaced, until it works or ctx ends.
+// sendScouts tries each route on which the connection could be replaced, until it works or ctx ends. The
+// leader retries its failed links as often, because a standby server opens its port only when it takes over.
 func (c *connection) sendScouts(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	for _, l := range c.linksToScout() {
 		for _, via := range l.ways() {
 			all.Go(func() { c.scoutUntilItWorks(ctx, l, via) })
+		}
+	}
+	for ; c.link.m.leads() && !budget.Applies(c.link.config.Load().sw) && ctx.Err() == nil; clock.Sleep(ctx, scoutEvery) {
+		for _, l := range c.link.m.linksTo(c.config.Switch) {
+			if l != c.link { // if that has just failed, the next selection would wait for its new attempt
+				l.retry()
+			}
 		}
 	}
 }
@@ -115,7 +124,7 @@ func (c *connection) scoutUntilItWorks(ctx context.Context, l *link, via string)
 		if ctx.Err() != nil {
 			return
 		}
-		result := silence.Scout{Works: s.works, Connected: s.connected, OwnRoute: r == route{c.config.Address, c.via}}
+		result := silence.Scout{Works: s.works, Connected: s.connected, UnreachableSince: s.unreachableSince, OwnRoute: r == route{c.config.Address, c.via}}
 		if r.address == c.config.Address {
 			result.Instance = s.instance
 		}
@@ -162,13 +171,27 @@ func (l *link) scout(ctx context.Context, via string) scoutResult {
 		connected.Store(err == nil)
 		return conn, err
 	}
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
 	conn, err := d.Open(ctx, own)
+	if err != nil && time.Since(began) >= c.settings.ConnectTimeout {
+		return timedOutScout(began, connected.Load())
+	}
 	if err != nil {
 		denied := errors.Is(err, driver.ErrDenied)
 		return scoutResult{works: denied, connected: connected.Load(), denied: denied}
 	}
 	defer conn.Close()
-	return scoutResult{works: conn.Usable(), connected: true, instance: contract.ConnOf(conn).Abilities().Silence.State().Instance}
+	return scoutResult{works: conn.Usable(), connected: true, instance: conn.Capabilities().Silence.State().Instance}
+}
+
+// secondSYN is when TCP repeats an unanswered connection request.
+const secondSYN = time.Second
+
+func timedOutScout(began time.Time, connected bool) scoutResult {
+	if !connected && time.Since(began) >= 2*secondSYN {
+		began = began.Add(secondSYN)
+	}
+	return scoutResult{connected: connected, unreachableSince: began}
 }

@@ -8,8 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 // muting is a connection that discards what is written once it is muted.
@@ -33,7 +32,7 @@ func TestScoutDoesNotRepeatARejectedLogin(t *testing.T) {
 		var changed atomic.Bool
 		var rejected atomic.Int32
 		n := r.Nodes["a"]
-		n.Adjust = func(o *links.Options) {
+		n.Adjust = func(o *linktest.Setup) {
 			working, dial := o.Password, o.Dial
 			o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 				conn, err := dial(ctx, address)

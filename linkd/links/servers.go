@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/servers"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/servers"
 )
 
 // With separate_servers, one link of the switch is the carrier. Its connection is a servers.Conn, which
@@ -113,7 +113,7 @@ func (l *link) provisionServer(ctx context.Context, s *link, stored *fsm.Link) *
 // link, it then outlasts a change of settings, unless it is unwanted.
 func (c *connection) followCarrier(carrier *connection) {
 	switch duty := carrier.duty.Load(); {
-	case !carrier.composite().Reads(c.conn.Abilities().Conn):
+	case !carrier.composite().Reads(c.conn):
 	case c.health.Status(health.Brief).Unwanted != nil:
 		c.conn.End(driver.ErrClosed)
 	case duty.state != StandingBy:
@@ -156,7 +156,7 @@ func (l *link) awaitsServer(open map[string]servers.Connection) bool {
 func (l *link) newComposite(c *config) *servers.Conn {
 	return servers.New(servers.Options{
 		Switch: c.Switch, Limits: c.settings.limits(), Grace: c.settings.ConnectTimeout,
-		Logger: l.m.log.With("switch", c.Switch), View: l.m.o.Replica.View, Connections: l.serverConns, Joined: l.m.wake,
+		Logger: l.m.log.With("switch", c.Switch), View: l.m.o.Group.View, Connections: l.serverConns, Joined: l.m.wake,
 		Consult: func(server string) bool {
 			moved := l.m.placer.ConsultAbout(server)
 			return !moved && l.m.leads()
@@ -172,7 +172,7 @@ func (l *link) serverConns() (map[string]servers.Connection, <-chan struct{}) {
 		if c == nil || c.conn.Err() != nil {
 			continue
 		}
-		if server := c.conn.Abilities().Server; server != nil {
+		if server := c.conn.Capabilities().Server; server != nil {
 			open[name] = server
 		}
 	}

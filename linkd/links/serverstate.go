@@ -3,17 +3,17 @@ package links
 import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/servers"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/links/servers"
 )
 
 // forServer restricts what a driver knows to the server of its link.
 func forServer(l *driver.Link, whole driverState) {
-	prefix, overheard := servers.PrefixOf(l.Name), l.Overheard
+	prefix, overheard := servers.PrefixOf(l.Name), l.Observations
 	l.State, l.Siblings = serverState{whole, prefix}, nil
-	l.Overheard = func() (own []*driver.Order) {
+	l.Observations = func() (own []*driver.Request) {
 		for _, o := range overheard() {
-			own = append(own, prefix.Order(o))
+			own = append(own, prefix.Request(o))
 		}
 		return own
 	}
@@ -30,23 +30,23 @@ func (s serverState) server() *fsmpb.Server {
 	return fsm.ServerNamed(sw, s.link)
 }
 
-// Led implements driver.State. A server's sessions take the place of the claims.
-func (s serverState) Led() (claim uint64, others bool) {
-	_, others = s.driverState.Led()
+// Epoch implements driver.State. A server's sessions take the place of the claims.
+func (s serverState) Epoch() (claim uint64, others bool) {
+	_, others = s.driverState.Epoch()
 	return s.server().GetSession(), others
 }
 
-// Compared implements driver.State.
-func (s serverState) Compared(claim uint64) bool { return s.server().GetCompared() >= claim }
+// Resynced implements driver.State.
+func (s serverState) Resynced(claim uint64) bool { return s.server().GetCompared() >= claim }
 
-// Heard implements driver.State.
-func (s serverState) Heard(event string) (some, all bool) {
-	return s.driverState.Heard(s.prefix.Add(event))
+// Applied implements driver.State.
+func (s serverState) Applied(event string) (some, all bool) {
+	return s.driverState.Applied(s.prefix.Add(event))
 }
 
-// Parts implements driver.State.
-func (s serverState) Parts(device string) (own []driver.Part) {
-	for _, p := range s.driverState.Parts(device) {
+// Calls implements driver.State.
+func (s serverState) Calls(device string) (own []driver.Call) {
+	for _, p := range s.driverState.Calls(device) {
 		if _, ok := s.prefix.Cut(p.Tracking[0]); !ok {
 			continue
 		}
@@ -58,11 +58,13 @@ func (s serverState) Parts(device string) (own []driver.Part) {
 	return own
 }
 
-// Note implements driver.Notebook.
-func (s serverState) Note(key string) string { return s.driverState.Note(s.prefix.Add(key)) }
+// StoredValue implements driver.Store.
+func (s serverState) StoredValue(key string) string {
+	return s.driverState.StoredValue(s.prefix.Add(key))
+}
 
-// Notes implements driver.Notebook.
-func (s serverState) Notes() map[string]string {
+// StoredValues implements driver.Store.
+func (s serverState) StoredValues() map[string]string {
 	notes := make(map[string]string)
 	for n := range s.view().Notes(s.sw) {
 		if key, ok := s.prefix.Cut(n.Key); ok {
@@ -72,13 +74,13 @@ func (s serverState) Notes() map[string]string {
 	return notes
 }
 
-// IsSeparateServer implements contract.State.
+// IsSeparateServer implements driver.State.
 func (serverState) IsSeparateServer() bool { return true }
 
-// OtherServers implements contract.OtherServers.
-func (s serverState) OtherServers() map[string]driver.Notebook {
+// OtherServers implements driver.State.
+func (s serverState) OtherServers() map[string]driver.Store {
 	sw, _ := s.view().Switch(s.sw)
-	others := make(map[string]driver.Notebook)
+	others := make(map[string]driver.Store)
 	for _, other := range sw.GetServers() {
 		if other.Link != s.link {
 			others[other.Link] = serverState{driverState{s.m, s.sw, other.Link}, servers.PrefixOf(other.Link)}

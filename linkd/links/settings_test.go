@@ -10,10 +10,10 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/setting"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 func TestSettings(t *testing.T) {

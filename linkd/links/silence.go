@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/health/silence"
+	"github.com/holdline/holdline/linkd/drivers/driver/silence"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/placement"
 )
 
 // This file shows a silent connection the switch's other connections. Package silence decides when it ends.
@@ -29,7 +29,7 @@ func (c *connection) followSilences(ctx context.Context) {
 // followSilence logs one silence, and sends scouts once it needs them.
 func (c *connection) followSilence(ctx context.Context) {
 	m, first := c.link.m, c.silence.State()
-	if first.Silent == 0 {
+	if first.Silent == 0 || c.conn.Err() != nil {
 		return
 	}
 	m.log.Warn("link silent: holding requests until the switch responds", "link", c.link.name)
@@ -65,6 +65,9 @@ func (c *connection) awaitSilenceState(test func(silence.State) bool) silence.St
 
 // compareSilence gives a survey's evidence to the connection, or to those of a carrier's servers.
 func (c *connection) compareSilence(s placement.Survey) {
+	if s.Term == 0 { // it is a single request, whose lack of evidence does not mean that no link responds
+		return
+	}
 	others, works := s.Switches[c.config.Switch]
 	c.noteOthers(others, works)
 	for name, l := range c.link.serverLinks() {
@@ -89,7 +92,9 @@ func (c *connection) noteOthers(others placement.Activity, works bool) {
 // while all are.
 func (c *connection) Silence() silence.State {
 	if c.composite() == nil {
-		return c.silence.State()
+		s := c.silence.State()
+		s.Expected = s.Expected && c.receivesEvents()
+		return s
 	}
 	var states []silence.State
 	for _, l := range c.link.serverLinks() {
@@ -108,6 +113,20 @@ func (c *connection) Silence() silence.State {
 	return all
 }
 
+// resumedAt is phase.Observation.Resumed.
+func (c *connection) resumedAt() time.Time {
+	s := c.silence.State()
+	if s.Silent > 0 {
+		return time.Now()
+	}
+	return s.Resumed
+}
+
+// receivesEvents is false for a standby that needs monitors and has none. Waiting for it could save no event.
+func (c *connection) receivesEvents() bool {
+	return !c.proof.Traits().OwnMonitors || c.duty.Load().epoch != 0 || c.conn.Info().Monitors > 0
+}
+
 // Expected implements placer.Local.
 func (m localLinks) Expected() (names []string) {
 	for _, l := range m.all() {
@@ -121,7 +140,7 @@ func (m localLinks) Expected() (names []string) {
 
 // linksToAwait lists the links whose silent standbys could have events that this connection will never receive.
 func (c *connection) linksToAwait() (names []string) {
-	if c.composite() != nil || c.proof.Continues(c.link.m.o.Replica.View()) { // each server waits by itself
+	if c.composite() != nil || c.proof.Continues(c.link.m.o.Group.View()) { // each server waits by itself
 		return nil
 	}
 	return c.link.siblingNames()
@@ -133,23 +152,4 @@ func (l *link) siblingNames() (names []string) {
 		names = append(names, sibling.Name)
 	}
 	return names
-}
-
-// isCovered reports whether a standby has all of the connection's events, or will have them when it resumes.
-// While a voter is missing, the switch may be partitioned with it. That node then has the only safe copy, which
-// the next claim would discard.
-func (c *connection) isCovered() bool {
-	own, m := c.link, c.link.m
-	switch {
-	case m.placer.MissesVoter():
-		return false
-	case own.isServer:
-		return m.placer.CoversServer(c.config.Switch, own.name)
-	}
-	for _, l := range m.linksTo(c.config.Switch) {
-		if s := l.status(health.WithCover); l != own && (s.Covers || s.CoversIfResumed) {
-			return true
-		}
-	}
-	return m.placer.CoversSwitch(c.config.Switch, own.siblingNames())
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -22,7 +22,7 @@ func TestHandoverAfterASnapshot(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
 				defer r.Close()
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				start, b := r.Now(), r.Nodes["b"]
 				b.Deafen()
 				time.Sleep(30 * time.Second)

@@ -5,9 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -48,7 +48,7 @@ func TestHotStandby_SoonAfter(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b", "c")
 				defer r.Close()
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				leader := c.before(r)
 				time.Sleep(1100 * time.Millisecond)
 				start := r.Now()
@@ -66,17 +66,16 @@ func TestHotStandby_SoonAfter(t *testing.T) {
 // A node that has just come back stands behind one that has heard all the time.
 func TestStanding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := linktest.New(t, nil, "a", "b", "c")
+		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
 		defer r.Close()
-		r.Begin("a")
-		time.Sleep(2 * mirror.Quiet)
+		r.LeadWithTransfers(nil) // only a voter is planned on the other link
 		r.Nodes["b"].Kill()
 		r.Revive("b")
 		time.Sleep(time.Second)
 		if b, c := r.Nodes["b"].Links.Standing(), r.Nodes["c"].Links.Standing(); b == 0 || b >= c {
 			t.Errorf("b stands at %d, c at %d", b, c)
 		}
-		time.Sleep(2 * mirror.Quiet)
+		time.Sleep(2 * anchor.MaxLag)
 		if b, c := r.Nodes["b"].Links.Standing(), r.Nodes["c"].Links.Standing(); b != c+1 {
 			t.Errorf("later b stands at %d on the link in use, and c at %d on the other", b, c)
 		}
@@ -89,11 +88,11 @@ func TestUnprovenStandbyRanksLower(t *testing.T) {
 		r := linktest.New(t, nil, "a", "b", "c")
 		defer r.Close()
 		r.Begin("a")
-		time.Sleep(2 * mirror.Quiet)
+		time.Sleep(2 * anchor.MaxLag)
 		r.Nodes["a"].Lag(time.Minute)
 		r.Nodes["b"].Kill()
 		r.Revive("b")
-		time.Sleep(2 * mirror.Quiet)
+		time.Sleep(2 * anchor.MaxLag)
 		b, c := r.Nodes["b"].Links, r.Nodes["c"].Links
 		if !b.HealthOf("l1").Mature() || b.Standing() >= c.Standing() {
 			t.Errorf("b is aligned: %t, and stands at %d; want that, and less than c at %d", b.HealthOf("l1").Mature(), b.Standing(), c.Standing())

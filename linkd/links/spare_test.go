@@ -7,10 +7,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -52,7 +52,7 @@ func TestSpare_LosesNothing(t *testing.T) {
 					n.Start()
 				}
 				r.Begin("a")
-				time.Sleep(3 * mirror.Quiet)
+				time.Sleep(3 * anchor.MaxLag)
 				start := r.Now()
 				total := 0
 				for i := range linktest.InSoak(kills(), 2) { // each link is lost
@@ -65,7 +65,7 @@ func TestSpare_LosesNothing(t *testing.T) {
 					passGap(r, gap)
 					r.Await(10*time.Second, "the other link", linktest.LinkUp(names[to]))
 					standsBy(r, "a", names[from])
-					time.Sleep(2*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
+					time.Sleep(2*anchor.MaxLag + time.Duration(i)*137*time.Millisecond)
 					r.Sim.SetRate(0) // the switch remembers a part of its history only
 					r.Nodes["a"].Lag(0)
 					time.Sleep(time.Second)

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/work"
 )
 
 const (
@@ -146,7 +146,7 @@ func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Devi
 	switch {
 	case j.open:
 		j.stale = j.stale || !sameData
-	case j.up && sameData && m.conn.Watches(d.Id):
+	case j.up && sameData && m.conn.HasMonitor(d.Id):
 	case m.passAt.Before(j.retryAt):
 		m.passBy(j.retryAt)
 	default:
@@ -156,7 +156,7 @@ func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Devi
 
 func (m *standbyMonitors) started(device string) bool {
 	j := m.jobs[device]
-	return j != nil && (j.open || m.conn.Watches(device))
+	return j != nil && (j.open || m.conn.HasMonitor(device))
 }
 
 // stopUnwanted stops the monitors that this pass has not marked.
@@ -186,8 +186,8 @@ func (m *standbyMonitors) start(d *fsm.Device, j *standbyMonitor) {
 	}
 	m.setUp(j, false)
 	j.open, j.stale, j.data = true, false, d.MonitorData
-	m.conn.Watch(device, func(bool) {
-		up := m.conn.Watches(device)
+	m.conn.StartMonitor(device, func(bool) {
+		up := m.conn.HasMonitor(device)
 		m.results.Post(func() {
 			if first {
 				m.starting--
@@ -208,7 +208,7 @@ func (m *standbyMonitors) start(d *fsm.Device, j *standbyMonitor) {
 func (m *standbyMonitors) stop(device string, j *standbyMonitor) {
 	m.setUp(j, false)
 	j.open = true
-	m.conn.Unwatch(device, func() {
+	m.conn.StopMonitor(device, func() {
 		m.results.Post(func() {
 			delete(m.jobs, device)
 			if j.pass == m.pass { // it is wanted again
@@ -220,7 +220,7 @@ func (m *standbyMonitors) stop(device string, j *standbyMonitor) {
 
 // adopt takes charge of a monitor that a tenure has started.
 func (m *standbyMonitors) adopt(device string) {
-	m.setUp(m.jobOf(device), m.conn.Watches(device))
+	m.setUp(m.jobOf(device), m.conn.HasMonitor(device))
 	m.passBy(time.Now())
 }
 

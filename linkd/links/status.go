@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // LinkInfo is what operators see of a link on this node.
@@ -106,7 +106,7 @@ func (l *link) info() LinkInfo {
 	default:
 		n.Outdated = !s.Role.StandsBy() && !cfg.sameConnection(c.config)
 		d := c.conn.Info()
-		n.LastError = d.Lacks // the errors of earlier connections no longer apply
+		n.LastError = d.Warning // the errors of earlier connections no longer apply
 		n.SystemStatus, n.InFlight, n.Waiting, n.Facts = d.Status, d.Outstanding, d.Waiting, d.Facts
 		n.Requests, n.RoundTrip, n.Monitors, n.Silent = d.Requests, d.RTT, d.Monitors, d.Silent
 	}

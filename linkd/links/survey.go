@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/placer"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/placer"
 )
 
 // This file shows the node's links to its placer, and does what surveys ask of them.
@@ -20,15 +20,12 @@ const (
 	surveysToCloseStandby = 8
 )
 
-// ErrNoSurvey is the error of Options.Survey for a node whose release has no surveys.
-var ErrNoSurvey = placer.ErrNoSurvey
-
 var (
 	errPathDead = errors.New("the switch does not respond on this link, but does on another")
 	errYielded  = errors.New("closed to free an association for the leader's link")
 )
 
-// Surveyed handles a request that the leader sent with Options.Survey.
+// Surveyed handles a request that the leader sent with Peers.Survey.
 func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) {
 	return m.placer.Respond(ctx, request)
 }
@@ -36,7 +33,7 @@ func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) 
 // Reachable lists the switches to which this node has a link that works, and can be the cluster's.
 func (m *Manager) Reachable() (switches []string) {
 	for sw, p := range m.placer.Answer(placement.Survey{}) {
-		if !p.Tunnelled {
+		if sw != placement.Expected && !p.Tunnelled {
 			switches = append(switches, sw)
 		}
 	}
@@ -47,14 +44,10 @@ func (m *Manager) Reachable() (switches []string) {
 // localLinks implements placer.Local.
 type localLinks struct{ *Manager }
 
-func (m localLinks) View() *fsm.State { return m.o.Replica.View() }
-
-func (m localLinks) LogMS() int64 {
-	if m.o.LogTime == nil {
-		return 0
-	}
-	return m.o.LogTime.NowMS()
-}
+func (m localLinks) View() *fsm.State { return m.o.Group.View() }
+func (m localLinks) LogMS() int64     { return m.o.Group.NowMS() }
+func (m localLinks) Busy() bool       { return m.o.Group.Busy() }
+func (m localLinks) SlowDisk() bool   { return m.o.Group.SlowDisk() }
 
 func (m localLinks) Links(needed []string) placer.Links {
 	all := make(placer.Links)
@@ -65,7 +58,7 @@ func (m localLinks) Links(needed []string) placer.Links {
 		}
 		shown := placer.Link{
 			Switch: cfg.Switch, Status: l.status(detail), Dialling: l.dialler.summary(),
-			Site: cfg.settings.Site, Spares: min(cfg.settings.Spares, m.share(cfg.sw)-1),
+			Site: cfg.settings.Site, Cold: l.cold(), Spares: min(cfg.settings.Spares, m.share(cfg.sw)-1),
 		}
 		if c := l.current.Load(); c != nil {
 			shown.Epoch = c.duty.Load().epoch
@@ -80,15 +73,20 @@ func (m localLinks) Links(needed []string) placer.Links {
 
 func (m localLinks) Retry(sw string) {
 	for _, l := range m.linksTo(sw) {
-		if l.info().State == Down && l.dialler.lastFailure() != denied {
-			l.hurry(soon)
-		}
+		l.retry()
+	}
+}
+
+// retry shortens the pause of a link that is down, unless the switch has rejected its login.
+func (l *link) retry() {
+	if l.info().State == Down && l.dialler.lastFailure() != denied {
+		l.hurry(soon)
 	}
 }
 
 func (m localLinks) Apply(s placement.Survey) {
-	if s.LogMS != 0 && m.o.LogTime != nil {
-		m.o.LogTime.LeaderTime(s.LogMS)
+	if s.LogMS != 0 {
+		m.o.Group.LeaderTime(s.LogMS)
 	}
 	m.serveStandby(s)
 	if s.Release != nil {
@@ -111,8 +109,8 @@ func (c *connection) applySurvey(s placement.Survey) {
 	if others, ok := s.Switches[sw]; ok {
 		c.compare(others)
 	}
-	if heard, ok := s.Driven[sw]; ok {
-		c.health.NoteActiveLink(heard)
+	if s.Term == 0 && slices.Contains(s.Needed, sw) {
+		c.health.Examiner.TestHeadroom()
 	}
 	if c.silence.IsSilent() { // it has a probe outstanding, and keeps its driver's tolerance
 		return

@@ -9,16 +9,16 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/health/silence"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
-	"github.com/holdline/holdline/linkd/links/internal/placer"
-	"github.com/holdline/holdline/linkd/links/internal/selection"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/drivers/driver/silence"
+	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/placer"
+	"github.com/holdline/holdline/linkd/links/selection"
+	"github.com/holdline/holdline/linkd/links/standbyproof"
 )
 
 // This file has a tenure's actions up to its claim. Package phase defines them, and their order.
@@ -34,7 +34,7 @@ var (
 func (t *tenure) attach() {
 	if !t.attached {
 		t.attached = true
-		t.c.conn.Lead(t.sink)
+		t.c.conn.SetSink(t.sink)
 	}
 }
 
@@ -81,7 +81,7 @@ func (t *tenure) probeIfQuiet() {
 
 func (t *tenure) startMonitors() {
 	was := t.monitorsUp
-	t.monitorsUp = !t.c.proof.Traits().OwnMonitors || t.active.StartMonitors(t.m.o.Replica.View())
+	t.monitorsUp = !t.c.proof.Traits().OwnMonitors || t.active.StartMonitors(t.m.o.Group.View())
 	if t.monitorsUp != was {
 		t.mailbox.Posted.Raise() // ends the wait that follows
 	}
@@ -120,13 +120,12 @@ func (t *tenure) handover(v *fsm.State) standbyproof.Claim {
 		Resumed:    t.earlier != nil,
 		HandedOver: t.state.Handover == phase.Overlapped,
 		StillRead:  old.GetUp() && t.m.mayRead(old),
-		Complete:   t.state.Handover >= phase.Complete,
 	}
 }
 
 // consult must precede the claim, after which another node's buffer would belong to an old epoch.
 func (t *tenure) consult(ctx context.Context) error {
-	sw, configured := t.m.o.Replica.View().Switch(t.leader.sw)
+	sw, configured := t.m.o.Group.View().Switch(t.leader.sw)
 	if !configured { // the claim fails with the reason
 		return nil
 	}
@@ -151,7 +150,7 @@ func (t *tenure) consult(ctx context.Context) error {
 // during a silence shows only afterwards whether it has kept its monitors. The placer cannot notice that,
 // because it compares the best link of each node.
 func (t *tenure) otherLinkCovers() bool {
-	covers := t.earlier != nil || t.c.proof.Continues(t.m.o.Replica.View())
+	covers := t.earlier != nil || t.c.proof.Continues(t.m.o.Group.View())
 	if covers || t.state.Handover != phase.Abrupt || t.c.composite() != nil {
 		return false
 	}
@@ -168,7 +167,7 @@ func (t *tenure) otherLinkCovers() bool {
 // A claim ends the previous link. While that may be read, as by a node that is partitioned together with the
 // switch, it can have the only copy of the events. Otherwise the claim comes soon, because it ends linger.
 func (t *tenure) awaitsResponse(waited time.Duration) bool {
-	if t.c.Silence().Holding && t.handover(t.m.o.Replica.View()).StillRead {
+	if t.c.Silence().Holding && t.handover(t.m.o.Group.View()).StillRead {
 		return waited < silence.Longest
 	}
 	return t.c.health.Status(health.Brief).Probe != health.Answered && waited < t.settings.ConnectTimeout
@@ -176,7 +175,7 @@ func (t *tenure) awaitsResponse(waited time.Duration) bool {
 
 // claim starts the connection's epoch, and commits the events that the Raft log lacks.
 func (t *tenure) claim(ctx context.Context) error {
-	before := t.m.o.Replica.View()
+	before := t.m.o.Group.View()
 	sw, ok := before.Switch(t.leader.sw)
 	if !ok {
 		return fmt.Errorf("switch %s is no longer configured", t.leader.sw)
@@ -191,28 +190,26 @@ func (t *tenure) claim(ctx context.Context) error {
 	t.closeEarlierEpoch()
 	t.epoch = result.ID
 	t.leader.lastEnd = phase.Abrupt
-	inheritance := t.ownInheritance(before, sw, result.Replaced)
+	inheritance := t.ownInheritance(sw, result.Replaced)
 	gaps := t.sink.Open(factsink.Epoch{Number: t.epoch, Before: before, Claim: handover, Inheritance: inheritance, Status: t.c.conn.Status()})
 	t.attach() // only now, because a driver may have kept more facts than the sink can buffer
 	if handover.HandedOver {
-		t.m.o.Mark(failover.Overlapped, t.leader.sw)
+		t.m.o.Timeline.Mark(failover.Overlapped, t.leader.sw)
 	}
-	t.m.o.Mark(failover.Claimed, t.leader.sw)
+	t.m.o.Timeline.Mark(failover.Claimed, t.leader.sw)
 	t.active.Begin()
 	if sw.Epoch == 0 || inheritance != nil {
 		gaps = 0
 	}
-	if t.m.o.Gaps != nil {
-		t.m.o.Gaps(t.leader.sw, gaps)
-	}
+	t.m.o.Timeline.Gaps(t.leader.sw, gaps)
 	t.log.Info("link claimed", "epoch", t.epoch, "term", t.leader.term, "before", sw.Epoch, "of", t.previous.claimed.GetNode(), "devices_with_gap", gaps)
 	return nil
 }
 
 // ownInheritance returns the fact by which a reselected connection keeps its monitors and call IDs, or
 // nil. Only the claim's result shows whether another leader's claim came between its two epochs.
-func (t *tenure) ownInheritance(before *fsm.State, sw *fsm.Switch, replaced uint64) *fsmpb.Fact {
-	if t.earlier == nil || t.earlier.sink.Epoch() != replaced || before.Level() < fsm.LevelInheritance {
+func (t *tenure) ownInheritance(sw *fsm.Switch, replaced uint64) *fsmpb.Fact {
+	if t.earlier == nil || t.earlier.sink.Epoch() != replaced {
 		return nil
 	}
 	inheritance := &fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)}

@@ -9,14 +9,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/internal/evidence"
-	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/factsink"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
-	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver/evidence"
+	"github.com/holdline/holdline/linkd/links/factsink"
+	"github.com/holdline/holdline/linkd/links/linktest"
+	"github.com/holdline/holdline/linkd/links/phase"
+	"github.com/holdline/holdline/linkd/links/placement"
+	"github.com/holdline/holdline/linkd/links/standbyproof/anchor"
+	"github.com/holdline/holdline/linkd/testkit/support/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -51,7 +51,7 @@ func TestClaimKeepsUnreportedGaps(t *testing.T) {
 				}
 				from := r.State().Feed().Last()
 				sink := r.Nodes["a"].Links.SinkOf("l1")
-				sink.Fact(driver.LostFact("", "the switch did not respond to a keepalive"))
+				sink.Submit(driver.ResyncFact("", "the switch did not respond to a keepalive"))
 				time.Sleep(1500 * time.Millisecond)
 				r.Nodes["a"].Kill()
 				takeOver(r, "b", from)
@@ -80,9 +80,9 @@ func TestFullBufferDoesNotBlockItsReader(t *testing.T) {
 		s, proof := r.Nodes["a"].Links.IdleSink(t.Context(), "l1", 1)
 		defer s.Close()
 		proof.Start(s.Context(), false)
-		s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
+		s.Submit(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
 		for i := range 3 {
-			go s.Fact(deliveredAt("1905", 0))
+			go s.Submit(deliveredAt("1905", 0))
 			synctest.Wait()
 			if s.Backlogged() {
 				t.Fatalf("event %d waits for the claim", i)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
+	"github.com/holdline/holdline/linkd/links/health"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 // This file keeps the node's links within the budget of a CSTA switch's trial. See package budget.
@@ -31,7 +31,7 @@ func (m *Manager) share(sw *fsm.Switch) int {
 	switch {
 	case !budget.Applies(sw):
 		return math.MaxInt
-	case m.o.Isolated(): // the others may reuse them
+	case m.o.Group.Isolated(): // the others may reuse them
 		return 0
 	case len(sw.Trial.Allowed)+len(sw.Trial.Held) == 0: // the trial has just begun, and the active link will stay
 		return math.MaxInt
@@ -98,7 +98,7 @@ func (m *Manager) keepBudgets(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		v := m.o.Replica.View()
+		v := m.o.Group.View()
 		for sw := range v.Switches() {
 			if budget.Applies(sw) && m.current.Load() != nil {
 				m.planBudget(ctx, v, sw)
@@ -135,10 +135,10 @@ func (s *switchLeader) describeNodes(v *fsm.State, sw *fsm.Switch) budget.Cluste
 	for n := range v.CoreNodes() {
 		if n.Id == o.NodeID {
 			c.Nodes = append(c.Nodes, budget.Node{ID: n.Id, CanLead: true})
-		} else if !o.Ended(n.Id) {
+		} else if !o.Peers.Ended(n.Id) {
 			linked := !sw.LinkUp || s.m.placer.HasLink(n.Id, s.sw) // an outage is no fault of a node
 			failing := s.paths.Observe(n.Id, slices.Contains(sw.Trial.Held, n.Id), linked, time.Now())
-			c.Nodes = append(c.Nodes, budget.Node{ID: n.Id, Silent: n.CutOff, CanLead: !n.Drained && o.Votes(n.Id) && !failing})
+			c.Nodes = append(c.Nodes, budget.Node{ID: n.Id, Silent: n.CutOff, CanLead: !n.Drained && o.Peers.IsVoter(n.Id) && !failing})
 		}
 	}
 	return c

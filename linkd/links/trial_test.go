@@ -8,8 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -21,7 +20,7 @@ func onTrial(t *testing.T, budget int, change func(*switchsim.Options), test fun
 		r.Configure("trial_associations", "9")
 		r.Configure("trial_monitors", strconv.Itoa(budget))
 		r.Configure("trial", "true")
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithTransfers(nil)
 		test(t, r)
 	})
 }
@@ -43,7 +42,7 @@ func TestRefusalLowersTheBudgetOfATrial(t *testing.T) {
 				before, _ := r.Asked("MonitorStart")
 				time.Sleep(time.Minute)
 				after, _ := r.Asked("MonitorStart")
-				trial, open := trialOf(r), len(r.Sim.Associations())
+				trial, open := trialOf(r), len(r.Sim.CSTA.Associations())
 				if trial.Budget > 2 || open != int(trial.Budget) || after != before || !linktest.Ready(r.State()) {
 					t.Errorf("%d associations, %d further MonitorStart, trial %v", open, after-before, trial)
 				}
@@ -106,7 +105,7 @@ func TestTrialReleasesItsRoutePoints(t *testing.T) {
 			got := step
 			got.registered, _ = r.Asked("RouteRegister")
 			got.cancelled, _ = r.Asked("RouteRegisterCancel")
-			got.associations = len(r.Sim.Associations())
+			got.associations = len(r.Sim.CSTA.Associations())
 			if got != step || r.Epoch() != 1 {
 				t.Errorf("%+v in epoch %d, want %+v in the first", got, r.Epoch(), step)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/budget"
+	"github.com/holdline/holdline/linkd/links/placer/budget"
 )
 
 // A switch can have less room than its trial's budget says. A refused request is then not repeated, because

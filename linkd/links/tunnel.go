@@ -9,15 +9,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/internal/health"
-	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/internal/work"
+	"github.com/holdline/holdline/linkd/links/health"
 )
 
 // A tunnel forwards a link's bytes through another node. The driver, the epoch and the requests stay on the leader.
 
 // dialThrough opens a tunnel. It names the address, because that node's state may still have an older one.
 func (m *Manager) dialThrough(ctx context.Context, node, link, address string) (net.Conn, error) {
-	return m.o.Relay(ctx, node, link+" "+address)
+	return m.o.Peers.Tunnel(ctx, node, link+" "+address)
 }
 
 // dialSiblingsThrough returns a tunnelled link's dialer for other addresses than its own. The path to the
@@ -103,7 +103,7 @@ func (m *Manager) DialFor(ctx context.Context, from, way string) (net.Conn, erro
 		return nil, fmt.Errorf("node %s is an edge, and tunnels no links", m.o.NodeID)
 	}
 	link, address, _ := strings.Cut(way, " ")
-	v := m.o.Replica.View()
+	v := m.o.Group.View()
 	if i := v.Island(); i != nil {
 		return nil, fmt.Errorf("node %s serves its switches as an island until the cluster has merged their calls", i.Node)
 	}

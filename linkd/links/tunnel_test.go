@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/linktest"
 )
 
 func TestSpareLeavesItsTunnelWhenItsOwnPathReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.NewUnstarted(t, nil, "a", "b")
 		defer r.Close()
-		r.Reaching(true)
+		r.AllowTunnels()
 		r.Net.Cut("node:a", "switch:2")
 		for _, n := range r.Nodes {
 			n.Start()

@@ -25,7 +25,7 @@ func (r reporter) Status(context.Context, *connect.Request[apipb.StatusRequest])
 
 func TestWitnessIsNotToBeUndrained(t *testing.T) {
 	for remedy, want := range map[string]string{"": "is a witness", "undrain it": "members undrain n3"} {
-		n3 := reporter{self: &apipb.Member{Id: "n3", Findings: []*apipb.Finding{finding.NodeDrained.New(OK, "n3", remedy, "")}}}
+		n3 := reporter{self: &apipb.Member{Id: "n3", Findings: []*apipb.Finding{finding.NodeDrained.New(finding.OK, "n3", remedy, "")}}}
 		s := New(Options{Dial: func(*fsm.Node) apipbconnect.OperatorClient { return n3 }})
 		if err := s.refuseDrained(t.Context(), &fsm.Node{Id: "n3"}); !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

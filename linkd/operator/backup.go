@@ -8,14 +8,12 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/apps/backup"
-	"github.com/holdline/holdline/linkd/provision"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/setting"
+	"github.com/holdline/holdline/linkd/operator/backup"
+	"github.com/holdline/holdline/linkd/operator/provision"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"google.golang.org/protobuf/proto"
 )
 
 func (s *Service) cluster() backup.Cluster {
@@ -45,9 +43,9 @@ func (s *Service) Backup(ctx context.Context, req *connect.Request[apipb.BackupR
 		return err
 	}
 	for part := range from.Parts() {
-		data, err := part.MarshalVT()
+		data, err := part.Encode()
 		if err == nil {
-			err = out.Send(&apipb.BackupPart{Data: data, Calls: uint32(len(part.Calls))})
+			err = out.Send(&apipb.BackupPart{Data: data, Calls: uint32(part.Calls())})
 		}
 		if err != nil {
 			return err
@@ -59,22 +57,20 @@ func (s *Service) Backup(ctx context.Context, req *connect.Request[apipb.BackupR
 // Restore implements the call of this name.
 func (s *Service) Restore(ctx context.Context, req *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
 	q := req.Msg
-	v, err := s.atLevel(ctx, fsm.LevelRestore, "cannot restore a backup")
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	if q.Level > v.Level() {
 		return nil, api.Refused("the backup is of version 0.%d, and the cluster runs as 0.%d: upgrade all nodes first", q.Level, v.Level())
 	}
-	part, r := new(fsmpb.Restore), new(apipb.RestoreResponse)
-	if err := proto.Unmarshal(q.Data, part); err != nil {
+	part, err := backup.ReadPart(q.Data)
+	if err != nil {
 		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("the backup is damaged: %w", err))
 	}
+	r := new(apipb.RestoreResponse)
 	part.Tokens, err = s.chooseTokens(q, part.Tokens, r)
 	if err != nil {
 		return nil, err
 	}
-	commands, err := backup.Split(part, cmp.Or(s.o.EntryBytes, setting.Of[config.Limits](nil).EntryBytes))
+	commands, err := part.Commands(cmp.Or(s.o.EntryBytes, setting.Of[config.Limits](nil).EntryBytes))
 	if err != nil {
 		return nil, api.Refused("%v", err)
 	}
@@ -89,12 +85,7 @@ func (s *Service) Restore(ctx context.Context, req *connect.Request[apipb.Restor
 	if err := s.catchUp(ctx); err != nil {
 		return nil, err
 	}
-	v = s.o.Replica.View()
-	for _, c := range part.Calls {
-		if kept, _ := v.CallRecord(part.Switch, v.CallOfPublicID(c.Id)); kept.GetBeganMs() == c.BeganMs {
-			r.Calls++
-		}
-	}
+	r.Calls = uint32(part.CallsIn(s.o.Replica.View()))
 	return connect.NewResponse(r), nil
 }
 
@@ -113,7 +104,7 @@ func (s *Service) chooseTokens(q *apipb.RestoreRequest, all []*fsm.Token, r *api
 		case action == backup.Rebind && !q.Rebind && !q.DryRun:
 			return nil, api.Refused("token %s is of another cluster secret, and binding it to this one needs a confirmation", t.Name)
 		case action == backup.Rebind, len(t.Secrets) == 0:
-			t.Secrets = s.o.Secrets.ForNewToken(into.State)
+			t.Secrets = s.o.Secrets.ForNewToken()
 		}
 		chosen = append(chosen, t)
 	}

@@ -8,7 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -56,7 +56,7 @@ func noSuchClient(v *fsm.State, name string) error {
 
 // removalWarnings lists the effects of a removal beyond the client's own access.
 func removalWarnings(v *fsm.State, c *fsm.Client) (all []string) {
-	if slices.Contains(c.May, string(clients.MayArchive)) {
+	if slices.Contains(c.May, string(auth.MayArchive)) {
 		all = append(all, "the removal deletes the backlog of its archive")
 	}
 	for d := range v.Devices("") {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/allowance"
 )
 
 // resetClients warns of the clients whose new limits end their sessions.
@@ -16,7 +16,7 @@ func resetClients(v *fsm.State, to *config.Shared) (warnings []string) {
 	}
 	for _, c := range to.Clients {
 		old, exists := v.Client(c.Name)
-		if exists && hasSession[c.Name] && allowance.Shrinks(old, c.Setup()) {
+		if exists && hasSession[c.Name] && auth.Shrinks(old, c.Setup()) {
 			warnings = append(warnings, fmt.Sprintf("restricting client %q ends its sessions: it loses events until it has restarted its monitors", c.Name))
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/config"
 )
 
@@ -20,18 +20,18 @@ var clientCommands = map[string]*fsmpb.Command{
 func TestApplyWarnsOfTheSessionsThatItEnds(t *testing.T) {
 	for name, test := range map[string]struct {
 		commands string
-		to       clients.Known
+		to       auth.Known
 		warns    bool
 	}{
-		"restricted":                   {"add open", clients.Known{Name: "ts", DNs: []string{"1000"}}, true},
-		"restricted without a session": {"add", clients.Known{Name: "ts", DNs: []string{"1000"}}, false},
-		"moved":                        {"add open", clients.Known{Name: "ts", Addresses: []string{"192.0.2.2"}}, false},
+		"restricted":                   {"add open", auth.Known{Name: "ts", DNs: []string{"1000"}}, true},
+		"restricted without a session": {"add", auth.Known{Name: "ts", DNs: []string{"1000"}}, false},
+		"moved":                        {"add open", auth.Known{Name: "ts", Addresses: []string{"192.0.2.2"}}, false},
 	} {
 		m, apply := newMachine(t, 1)
 		for command := range strings.FieldsSeq("form switch " + test.commands) {
 			apply(clientCommands[command])
 		}
-		got := strings.Join(resetClients(m.View(), &config.Shared{Clients: []clients.Known{test.to}}), "\n")
+		got := strings.Join(resetClients(m.View(), &config.Shared{Clients: []auth.Known{test.to}}), "\n")
 		if strings.Contains(got, `client "ts" ends its sessions`) != test.warns {
 			t.Errorf("%s: warnings %q", name, got)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/clients/activity"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -74,7 +74,7 @@ func (s *Service) gatherClients(ctx context.Context, r *apipb.ListClientsRespons
 	return s.o.Replica.View()
 }
 
-// askForClients returns nil if a node is unreachable or runs an older release.
+// askForClients returns nil if a node is unreachable.
 func askForClients(ctx context.Context, node apipbconnect.OperatorClient) *apipb.ListClientsResponse {
 	service, ok := node.(apipbconnect.ClientsClient)
 	if !ok {

@@ -9,13 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-func addClient(p *instant.PBX, name string, may ...string) {
+func addClient(p *grouptest.PBX, name string, may ...string) {
 	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: name, Tokens: []string{name}, May: may}}}})
 }
 
@@ -26,8 +26,8 @@ func TestClientListCombinesTheNodesAndTheState(t *testing.T) {
 		addClient(p, "tv")
 		addClient(p, "db", "archive")
 		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n2", Level: fsm.MaxLevel}}}})
-		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n2", Items: []*fsmpb.Subscription{{Switch: instant.Switch, Webhook: "tv", Backlog: 1000}}}}})
-		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_ArchiveProgress{ArchiveProgress: &fsmpb.ArchiveProgress{Client: "db", Switch: instant.Switch, Backlog: 1000}}})
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n2", Items: []*fsmpb.Subscription{{Switch: grouptest.Switch, Webhook: "tv", Backlog: 1000}}}}})
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_ArchiveProgress{ArchiveProgress: &fsmpb.ArchiveProgress{Client: "db", Switch: grouptest.Switch, Backlog: 1000}}})
 		missCalls(p, 2)
 		observed := []*apipb.ClientInfo{
 			{Name: "crm", Configured: true, Kind: "application", Node: "n3", State: clientRejected, SeenMs: 9, RejectedMs: 9, Rejection: "forbidden"},

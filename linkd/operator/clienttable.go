@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/activity"
-	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/apps/webhook"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -126,7 +126,7 @@ func (t clientTable) addUnseen(v *fsm.State) {
 	for name, block := range unseen {
 		c := activity.Client{Name: name, Configured: true}
 		switch {
-		case slices.Contains(block.May, string(clients.MayArchive)):
+		case slices.Contains(block.May, string(auth.MayArchive)):
 			c.Kind = activity.Archive
 		case len(block.Tokens) > 0:
 			c.Kind = activity.Application

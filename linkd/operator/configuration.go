@@ -56,6 +56,7 @@ func (s *Service) Discover(ctx context.Context, req *connect.Request[apipb.Disco
 			if !q.WithoutNewAliases {
 				r.NewAliases, r.Warnings = newAliases(present, sw, found)
 			}
+			r.Warnings = append(r.Warnings, newNames(present, sw, found)...)
 			found = newDevices(present, sw, found)
 		}
 		r.Warnings = validTexts(append(found.Warnings, r.Warnings...)...)

@@ -7,14 +7,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/operator/provision"
 )
 
 func TestApplyWarnsBeforeItDeletesCallRecords(t *testing.T) {
-	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001")
-	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: instant.Switch}}}}})
+	p := grouptest.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001")
+	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: grouptest.Switch}}}}})
 	p.Watch("1001")
 	for _, typ := range []fsmpb.EventType{fsmpb.EventType_DELIVERED, fsmpb.EventType_CONNECTION_CLEARED} {
 		p.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{Type: typ, Via: "1001", Subject: &fsmpb.SwitchConn{Call: "x", Device: "1001"}}}})

@@ -1,18 +1,20 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/drivers/broadworks/xsiusers"
 	"github.com/holdline/holdline/linkd/internal/stored"
-	"github.com/holdline/holdline/linkd/internal/userid"
-	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/operator/provision"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 	"google.golang.org/protobuf/proto"
@@ -84,11 +86,14 @@ func outBecause(v *fsm.State, d *fsm.Device) string {
 }
 
 func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
-	aliases, user := userid.Split(d.Aliases)
+	aliases, user := xsiusers.Split(d.Aliases)
 	i := &apipb.DeviceInfo{
 		Switch: d.Switch, Id: d.Id, Kind: word(deviceKinds, d.Kind), Aliases: aliases, UserId: user, ServiceFrom: word(serviceFroms, d.ServiceFrom), Site: d.Site,
 		DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned, Service: word(services, status.ServiceOf(v, d)), Owner: v.SiteOf(d), Dnd: d.Dnd, Calls: d.Calls, OutBecause: outBecause(v, d),
 		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
+	}
+	if d.WrapUpMs != 0 {
+		i.WrapUp = (time.Duration(d.WrapUpMs) * time.Millisecond).String()
 	}
 	for o := range v.SignOns(d) {
 		i.SignedOn = append(i.SignedOn, &apipb.SignOnInfo{By: o.By, Site: o.Site, EndsMs: v.WallMS(o.DueMs)})
@@ -121,10 +126,27 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 	if i.Id == "" {
 		return nil, errors.New("a device has no ID")
 	}
+	wrapUp, err := time.ParseDuration(cmp.Or(i.WrapUp, "0s"))
+	if err != nil || wrapUp != 0 && (wrapUp < time.Second || wrapUp > time.Hour) {
+		return nil, fmt.Errorf("wrap_up is %.40q: write a time from 1s to 1h, such as 15s", i.WrapUp)
+	}
 	return &fsmpb.DeviceSetup{
-		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: userid.Join(i.Aliases, i.UserId), ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
-		FurtherRoutes: i.FurtherRoutes, DialledAs: i.DialledAs, DisplayName: i.DisplayName,
+		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: xsiusers.Join(i.Aliases, i.UserId), ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
+		FurtherRoutes: i.FurtherRoutes, DialledAs: i.DialledAs, DisplayName: i.DisplayName, WrapUpMs: wrapUp.Milliseconds(),
 	}, nil
+}
+
+var errWrapUpTooNew = fmt.Errorf("wrap_up needs version 0.%d on every node: finish the upgrade first", fsm.LevelQueueWrapUp)
+
+// checkWrapUp fails if the queues of a switch cannot have the setting wrap_up.
+func checkWrapUp(v *fsm.State, name string) error {
+	if sw, _ := v.Switch(name); sw.GetProtocol() != "asterisk" {
+		return fmt.Errorf("wrap_up applies only to Asterisk, and switch %s reports its wrap-up times itself: leave it empty", name)
+	}
+	if v.Level() < fsm.LevelQueueWrapUp {
+		return errWrapUpTooNew
+	}
+	return nil
 }
 
 // PutDevices implements the call of this name: all devices of a request are stored,
@@ -161,8 +183,8 @@ func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.Put
 			return nil, err
 		}
 		d, err := setup(i)
-		if i.DisplayName != "" && v.Level() < fsm.LevelDisplayNames {
-			err = fmt.Errorf("display_name needs version 0.%d on every node: upgrade them first, or import with --column display_name=", fsm.LevelDisplayNames)
+		if d.GetWrapUpMs() != 0 {
+			err = checkWrapUp(v, q.Switch)
 		}
 		if err == nil {
 			res.Warnings, err = provision.CheckDevice(d)

@@ -25,10 +25,7 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	}
 	s.draining.Lock()
 	defer s.draining.Unlock()
-	v, err := s.atLevel(ctx, fsm.LevelMembers, "does not support draining")
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	r := &apipb.DrainMemberResponse{Id: req.Msg.Id, Leader: s.o.NodeID}
 	known, ok := v.Node(r.Id)
 	if !ok { // scripts rely on the exit status of a refusal

@@ -10,7 +10,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/apps/erasure"
+	"github.com/holdline/holdline/linkd/operator/erasure"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -23,10 +23,7 @@ func (s *Service) EraseCalls(ctx context.Context, req *connect.Request[apipb.Era
 	if !strings.ContainsAny(number, "0123456789@") {
 		return nil, connect.NewError(connect.CodeInvalidArgument, errors.New("specify a telephone number or a SIP address to erase"))
 	}
-	v, err := s.atLevel(ctx, fsm.LevelRetention, "cannot erase calls")
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	switch leader, err := s.leader(); {
 	case err != nil:
 		return nil, err
@@ -40,7 +37,10 @@ func (s *Service) EraseCalls(ctx context.Context, req *connect.Request[apipb.Era
 	r := new(apipb.EraseCallsResponse)
 	var commands []*fsmpb.Erase
 	for _, sw := range switches {
-		p := erasure.Find(v, sw.Name, v.DeviceID(sw.Name, number))
+		p, err := erasure.Find(ctx, v, sw.Name, v.DeviceID(sw.Name, number))
+		if err != nil {
+			return nil, err
+		}
 		isDN := func(id string) bool { d, _ := v.Device(sw.Name, id); return d.GetProvisioned() }
 		if !q.Force && !q.DryRun && (isDN(number) || slices.ContainsFunc(p.Spellings, isDN)) {
 			return nil, api.Refused("the number is a DN of switch %s: add --force to erase all of its calls", sw.Name)

@@ -6,7 +6,8 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
+	"github.com/holdline/holdline/linkd/cluster/failover/failoverlog"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -45,9 +46,9 @@ func (s *Service) Failover(ctx context.Context, req *connect.Request[apipb.Failo
 }
 
 func gapHistory(v *fsm.State, failovers []*apipb.PastFailover) *apipb.GapHistory {
-	h := &apipb.GapHistory{Gaps: failoverlog.Gaps(v, failovers), Partial: v.Level() < fsm.LevelGapList}
+	h := &apipb.GapHistory{Gaps: failoverlog.Gaps(v, failovers)}
 	for a := range v.Alarms() {
-		if a.Name == fsm.ClientLostEvents {
+		if a.Name == finding.ClientLostEvents.Name {
 			h.ClientLosses = append(h.ClientLosses, alarmInfo(v, a))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 )
 
 // Whoever asks for the past gets all of it, and waits for others; one who leaves isn't waited for.
@@ -24,7 +24,7 @@ func TestThePastIsReadInTurns(t *testing.T) {
 		s := New(Options{Replica: fixed{m}})
 		feed := m.View().Feed()
 		read := func(ctx context.Context) (n int) {
-			at, err := s.readFeed(ctx, feed, feed.Floor(), func(*fsm.Record) bool { n++; return true })
+			at, err := s.readFeed(ctx, feed, feed.Floor(), everyRecord, func(*fsm.Record) bool { n++; return true })
 			if err == nil && at != feed.Last() {
 				t.Errorf("read up to %v of %v", at, feed.Last())
 			}

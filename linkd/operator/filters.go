@@ -8,7 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 )
 
 // deviceStates are the conditions by which DNs can be listed, apart from agent states.

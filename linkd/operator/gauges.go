@@ -1,7 +1,7 @@
 package operator
 
 import (
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -91,7 +91,7 @@ func (g *Gauges) Collect(out chan<- prometheus.Metric) {
 			set(onServerDesc, server.Calls, s.Name, server.Link)
 		}
 	}
-	for _, i := range status.Sites(v, false) {
+	for _, i := range status.Sites(v, nil) {
 		set(dnsDesc, uint64(i.Dns), i.Name)
 		set(outDesc, uint64(i.OutOfService), i.Name)
 		set(cutOffDesc, yes(i.CutOff), i.Name)

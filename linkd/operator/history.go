@@ -7,14 +7,13 @@ import (
 	"math"
 	"regexp"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 	"google.golang.org/protobuf/proto"
@@ -32,7 +31,7 @@ func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHi
 	q.Id = callNumber(v, q.Id)
 	r := &apipb.CallHistoryResponse{Applied: s.applied(v), SinceMs: feedTimeAfter(v.Feed(), v.Feed().Floor())}
 	for sw := range v.Switches() {
-		if j, ok := v.Journal(sw.Name); ok && v.Level() >= levelJournalHistory && cmp.Or(q.Switch, sw.Name) == sw.Name {
+		if j, ok := v.Journal(sw.Name); ok && cmp.Or(q.Switch, sw.Name) == sw.Name {
 			r.SinceMs = min(cmp.Or(r.SinceMs, j.CoveredMs), j.CoveredMs)
 		}
 	}
@@ -50,13 +49,14 @@ func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHi
 func (s *Service) oneEndedCall(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) error {
 	const margin = 60_000 // ms, for the records of its request and its last parties
 	var record *fsmpb.CallRecord
-	fromMS, toMS := int64(0), int64(math.MaxInt64)
+	scope := replayScope{toMS: math.MaxInt64}
 	for sw := range v.Switches() {
 		if c, _ := v.CallRecord(sw.Name, q.Id); c.GetEnded() && cmp.Or(q.Switch, sw.Name) == sw.Name {
-			record, fromMS, toMS = c, c.BeganMs-margin, c.ChangedMs+margin
+			record, scope = c, scopeOf([]*fsmpb.CallRecord{c})
+			scope.fromMS, scope.toMS = scope.fromMS-margin, scope.toMS+margin
 		}
 	}
-	calls, err := s.replay(ctx, v, q, r, fromMS, toMS)
+	calls, err := s.replay(ctx, v, q, r, scope)
 	c := calls[q.Id]
 	switch {
 	case err != nil:
@@ -73,74 +73,6 @@ func (s *Service) oneEndedCall(ctx context.Context, v *fsm.State, q *apipb.CallH
 func isActive(v *fsm.State, id uint64) bool {
 	_, live := v.Call(id)
 	return live || v.IsUnmonitored(id)
-}
-
-// feedTimeAfter returns the wall time of the record that follows a position, or 0.
-func feedTimeAfter(feed *fsm.Feed, at fsm.Position) (ms int64) {
-	_ = feed.After(at, func(x *fsm.Record) bool {
-		ms = fsm.RecordWallMS(x)
-		return false
-	})
-	return ms
-}
-
-// feedBefore returns a position that precedes the records from a wall time on.
-func feedBefore(feed *fsm.Feed, ms int64) fsm.Position {
-	floor := feed.Floor()
-	earlier := sort.Search(int(feed.Last().Index-floor.Index), func(i int) bool {
-		return feedTimeAfter(feed, fsm.Position{Index: floor.Index + 1 + uint64(i)}) >= ms
-	})
-	if earlier == 0 {
-		return floor
-	}
-	return fsm.Position{Index: floor.Index + uint64(earlier)}
-}
-
-// replay builds the calls that the feed has records of between two wall times, ended or not. It sets r.Events.
-func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse, fromMS, toMS int64) (map[uint64]*endedCall, error) {
-	calls, agents, records := make(map[uint64]*endedCall), make(agentLog), fsm.NewCallHistory(v)
-	_, err := s.readFeed(ctx, v.Feed(), feedBefore(v.Feed(), fromMS), func(x *fsm.Record) bool {
-		if x.GetCall() != nil && fsm.RecordWallMS(x) > toMS {
-			return false
-		}
-		if q.Switch != "" && x.Switch != q.Switch || x.Erased {
-			return true
-		}
-		records.Add(x)
-		if a := x.GetAgent(); a != nil {
-			agents.changed(x.Switch, a)
-		}
-		mask, c := s.mask(v, x.Switch, q.Numbers), cmp.Or(x.GetCall(), x.GetUnmonitored())
-		for _, id := range slices.Compact([]uint64{cmp.Or(c.GetCall(), x.GetRenamed().GetCall()), c.GetSecondaryCall()}) {
-			if id == 0 || q.Id != 0 && q.Id != id {
-				continue
-			}
-			e := calls[id]
-			if e == nil {
-				e = &endedCall{EndedCall: &apipb.EndedCall{Id: id, Switch: x.Switch}}
-				calls[id] = e
-			}
-			if c.GetType() == fsmpb.EventType_ESTABLISHED {
-				agents.answered(e, c.Device)
-			}
-			e.happened(x, mask)
-		}
-		if q.Id != 0 {
-			if e := watchEvent(x); e.Call == q.Id || wanted(&apipb.WatchRequest{Call: q.Id}, x) {
-				e.Device = mask.Device(e.Device)
-				addParties(e, c, mask)
-				r.Events = append(r.Events, e)
-			}
-		}
-		return true
-	})
-	agents.finish(v)
-	for id, e := range calls {
-		if c := records.Ended(id); c != nil {
-			e.summarise(c, s.mask(v, e.Switch, q.Numbers))
-		}
-	}
-	return calls, err
 }
 
 const mostEnded = 1000 // calls, if nobody says how many

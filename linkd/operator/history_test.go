@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -11,18 +12,15 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/apps/appevent"
-	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/linkd/apps/appevent"
+	"github.com/holdline/holdline/linkd/apps/report"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // The history merges several lists of ended calls: each switch's journal, and the feed for the calls that
 // no journal has. A cursor has a place in each.
 
-// levelJournalHistory is the feature level from which every node reads such cursors.
-const levelJournalHistory = 14
-
-// historyCursor is a place in the history. One without journals, as 0.13 wrote it, reads only the feed.
+// historyCursor is a place in the history. One without journals reads only the feed.
 type historyCursor struct {
 	feed     fsm.Position
 	journals appevent.Cursors
@@ -61,12 +59,15 @@ type historyList struct {
 
 	journals []*fsmpb.Journal // that are read
 	feedOnly bool             // some switch's calls come only from the feed
+	misses   int              // records that were decoded and did not match
 }
 
 // candidates are one list's matches, nearest to the cursor first.
 type candidates struct {
 	journal *fsmpb.Journal // nil: they are the feed's
 	calls   []*endedCall
+	// next finds a journal's next match, or returns nil.
+	next func() *endedCall
 }
 
 // listHistory fills r with a page of calls, newest first. After a cursor, they are the oldest ones.
@@ -106,7 +107,7 @@ func (h *historyList) selected() (journals []*fsmpb.Journal, all bool) {
 	for sw := range h.v.Switches() {
 		switch j, ok := h.v.Journal(sw.Name); {
 		case h.q.Switch != "" && sw.Name != h.q.Switch:
-		case ok && h.v.Level() >= levelJournalHistory:
+		case ok:
 			journals = append(journals, j)
 		default:
 			all = false
@@ -127,18 +128,14 @@ func (h *historyList) chooseJournals() {
 
 // gather returns each list's candidates. It reads the feed only if the page may need it.
 func (h *historyList) gather(ctx context.Context) (lists []*candidates, err error) {
-	select {
-	case h.s.feedTurn <- struct{}{}: // a filter may decode a whole journal
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	found, coveredMS := 0, int64(0)
+	coveredMS := int64(0)
 	for _, j := range h.journals {
-		list := h.fromJournal(j)
-		lists = append(lists, list)
-		found, coveredMS = found+len(list.calls), max(coveredMS, j.CoveredMs)
+		lists, coveredMS = append(lists, h.fromJournal(ctx, j)), max(coveredMS, j.CoveredMs)
 	}
-	<-h.s.feedTurn
+	found := h.fill(lists)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	switch {
 	case h.feedOnly:
 		coveredMS = math.MaxInt64
@@ -150,8 +147,35 @@ func (h *historyList) gather(ctx context.Context) (lists []*candidates, err erro
 	return append(lists, list), err
 }
 
-// fromJournal returns one more match than a page has room for, if there are that many.
-func (h *historyList) fromJournal(j *fsmpb.Journal) *candidates {
+// fill gives each journal's list the matches that a page can take of it, and one more if there is one. It
+// returns their number.
+func (h *historyList) fill(lists []*candidates) (found int) {
+	heads := make([]*candidates, len(lists)) // each has its list's last call
+	extend := func(i int) {
+		heads[i] = new(candidates)
+		if c := lists[i].next(); c != nil {
+			lists[i].calls, heads[i].calls = append(lists[i].calls, c), []*endedCall{c}
+			found++
+		}
+	}
+	for i := range lists {
+		extend(i)
+	}
+	for range h.most {
+		best := h.nearest(heads)
+		if best == nil {
+			break
+		}
+		extend(slices.Index(heads, best))
+	}
+	return found
+}
+
+// checkEvery is the number of a journal's calls after which a search checks whether it is cancelled.
+const checkEvery = 256
+
+// fromJournal returns an empty list that can find a journal's matches. It finds no more once ctx has ended.
+func (h *historyList) fromJournal(ctx context.Context, j *fsmpb.Journal) *candidates {
 	origin := appevent.EndedOrigin(h.v, j)
 	above, upTo := j.Ended.Floor, j.Ended.Last
 	if h.after != nil {
@@ -162,25 +186,58 @@ func (h *historyList) fromJournal(j *fsmpb.Journal) *candidates {
 	if h.before != nil {
 		upTo = min(upTo, h.before.journals.InEnded(h.v, j).Number)
 	}
-	device := h.v.DeviceID(j.Switch, h.q.Device)
-	isDevice := func(p *fsmpb.CallParty) bool { return p.Device == device }
-	list := &candidates{journal: j}
-	for i := uint64(0); above+i < upTo && len(list.calls) <= h.most; i++ {
-		n := upTo - i
-		if h.forward() {
-			n = above + 1 + i
+	match, i := h.matcher(j.Switch), uint64(0)
+	return &candidates{journal: j, next: func() *endedCall {
+		for above+i < upTo && (i%checkEvery != 0 || ctx.Err() == nil) {
+			n := upTo - i
+			if h.forward() {
+				n = above + 1 + i
+			}
+			i++
+			if c := match(n); c != nil {
+				return &endedCall{EndedCall: &apipb.EndedCall{EndedMs: c.ChangedMs}, record: c, number: n}
+			}
 		}
-		c, ok := h.v.EndedCall(j.Switch, n)
-		if ok && c.ChangedMs >= h.sinceMS && (device == "" || slices.ContainsFunc(c.Parties, isDevice)) {
-			list.calls = append(list.calls, &endedCall{EndedCall: &apipb.EndedCall{EndedMs: c.ChangedMs}, record: c, number: n})
-		}
+		return nil
+	}}
+}
+
+// freeMisses is how many records a search may decode in vain before it takes turns with other such searches.
+// Without an index, many of them could otherwise take all cores from Apply.
+const freeMisses = 256
+
+// matcher returns a function that gives a journal's record if it passes the request's filters. Decoding is
+// slow, so the index and then the record's bytes rule calls out first.
+func (h *historyList) matcher(sw string) func(number uint64) *fsmpb.CallRecord {
+	device := h.v.DeviceID(sw, h.q.Device)
+	ruledOut := func(uint64) bool { return false }
+	if device != "" || h.sinceMS > 0 {
+		ruledOut = h.s.o.Indexes.RuledOut(h.v, sw, device, h.sinceMS)
 	}
-	return list
+	name, isDevice := []byte(device), func(p *fsmpb.CallParty) bool { return p.Device == device }
+	return func(n uint64) *fsmpb.CallRecord {
+		if ruledOut(n) {
+			return nil
+		}
+		if encoded, kept := h.v.EncodedEndedCall(sw, n); !kept || !bytes.Contains(encoded, name) {
+			return nil
+		}
+		if h.misses >= freeMisses {
+			h.s.searching.Lock()
+			defer h.s.searching.Unlock()
+		}
+		c, _ := h.v.EndedCall(sw, n)
+		if c.ChangedMs < h.sinceMS || device != "" && !slices.ContainsFunc(c.Parties, isDevice) {
+			h.misses++
+			return nil
+		}
+		return c
+	}
 }
 
 // fromFeed returns the matches that the feed has up to a wall time, and that the journals lack.
 func (h *historyList) fromFeed(ctx context.Context, toMS int64) (*candidates, error) {
-	calls, err := h.s.replay(ctx, h.v, h.q, h.r, 0, toMS)
+	calls, err := h.s.replay(ctx, h.v, h.q, h.r, replayScope{toMS: toMS})
 	list := new(candidates)
 	for id, c := range calls {
 		_, recorded := h.v.CallRecord(c.Switch, id)
@@ -199,16 +256,21 @@ func (h *historyList) fromFeed(ctx context.Context, toMS int64) (*candidates, er
 	return list, err
 }
 
+// nearest returns the list whose first call is nearest to the cursor, or nil if all are empty.
+func (h *historyList) nearest(lists []*candidates) (best *candidates) {
+	for _, l := range lists {
+		if len(l.calls) > 0 && (best == nil || l.calls[0].EndedMs < best.calls[0].EndedMs == h.forward()) {
+			best = l
+		}
+	}
+	return best
+}
+
 // take removes a page's calls from the lists. Calls that ended with the same feed record share a cursor,
 // and stay on one page.
 func (h *historyList) take(lists []*candidates) (page []*endedCall) {
 	for len(page) < h.most {
-		var best *candidates
-		for _, l := range lists {
-			if len(l.calls) > 0 && (best == nil || l.calls[0].EndedMs < best.calls[0].EndedMs == h.forward()) {
-				best = l
-			}
-		}
+		best := h.nearest(lists)
 		if best == nil {
 			break
 		}
@@ -287,13 +349,13 @@ func (h *historyList) setCoverage() {
 // describe adds a page's calls to the response. For the journals' records it replays only their time of
 // the feed, which adds the links and details.
 func (h *historyList) describe(ctx context.Context, page []*endedCall) error {
-	fromMS, toMS := int64(math.MaxInt64), int64(0)
+	var records []*fsmpb.CallRecord
 	for _, c := range page {
 		if c.record != nil {
-			fromMS, toMS = min(fromMS, c.record.BeganMs), max(toMS, c.record.ChangedMs)
+			records = append(records, c.record)
 		}
 	}
-	replayed, err := h.s.replay(ctx, h.v, h.q, h.r, fromMS, toMS)
+	replayed, err := h.s.replay(ctx, h.v, h.q, h.r, scopeOf(records))
 	for _, c := range page {
 		if c.record != nil {
 			c = fromRecord(h.v, c.record, replayed[c.record.Id], h.s.mask(h.v, c.record.Switch, h.q.Numbers))

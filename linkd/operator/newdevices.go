@@ -7,9 +7,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/linkd/internal/stored"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/operator/provision"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/api/apipb"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/transport/ami/inventory"
 )
 

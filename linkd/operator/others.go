@@ -10,7 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 

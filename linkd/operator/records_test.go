@@ -10,20 +10,20 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
+	"github.com/holdline/holdline/linkd/operator/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-func recordingPBX(t *testing.T, settings *fsmpb.Settings) *instant.PBX {
-	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001")
+func recordingPBX(t *testing.T, settings *fsmpb.Settings) *grouptest.PBX {
+	p := grouptest.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001")
 	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}})
-	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: instant.Switch}}}}})
+	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: grouptest.Switch}}}}})
 	p.Watch("1001")
 	return p
 }
 
-func missCalls(p *instant.PBX, n int) {
+func missCalls(p *grouptest.PBX, n int) {
 	for range n {
 		at := &fsmpb.SwitchConn{Call: fmt.Sprint(p.Ordinal), Device: "1001"}
 		for _, typ := range []fsmpb.EventType{fsmpb.EventType_DELIVERED, fsmpb.EventType_CONNECTION_CLEARED} {
@@ -54,7 +54,7 @@ func TestHistoryPagesThroughTheJournalAndTheFeed(t *testing.T) {
 				r = list(&apipb.CallHistoryRequest{Most: 90, Before: r.Older})
 			}
 			slices.Reverse(ids)
-			if len(ids) != 700 || !slices.IsSorted(ids) || len(slices.Compact(ids)) != 700 || newest.Calls[1].Names[0].Link != instant.Link {
+			if len(ids) != 700 || !slices.IsSorted(ids) || len(slices.Compact(ids)) != 700 || newest.Calls[1].Names[0].Link != grouptest.Link {
 				t.Errorf("%v: calls %v, the newest %v", settings, ids, newest.Calls)
 			}
 			for _, cursor := range []string{newest.Cursor, ""} {
@@ -92,18 +92,4 @@ func TestRetentionWarningDistinguishesPresentFromFutureLoss(t *testing.T) {
 			time.Sleep(time.Hour)
 		}
 	})
-}
-
-func TestArchiveRightIsRejectedBelowItsLevel(t *testing.T) {
-	q := &apipb.ApplyRequest{Name: "db.hcl", Text: `client "db" {
-  tokens = ["db"]
-  may    = ["archive"]
-}`}
-	for level, want := range map[uint32]bool{fsm.LevelArchives - 1: true, fsm.LevelArchives: false} {
-		r := new(apipb.ApplyResponse)
-		_, err := New(Options{}).review(t.Context(), instant.NewPBX(t, level, level).View(), q, r)
-		if err != nil || strings.Contains(fmt.Sprint(r.Errors), "archive needs version 0.14") != want {
-			t.Errorf("level %d: %v, errors %q", level, err, r.Errors)
-		}
-	}
 }

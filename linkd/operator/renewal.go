@@ -9,13 +9,13 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/internal/finding"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 )
 
 // RenewToken implements the call of this name.
@@ -27,10 +27,7 @@ func (s *Service) RenewToken(ctx context.Context, req *connect.Request[apipb.Ren
 	if err := s.catchUp(ctx); err != nil {
 		return nil, err
 	}
-	v, err := s.atLevel(ctx, fsm.LevelTokenRenewal, "cannot renew tokens")
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	t, ok := v.Token(q.Name)
 	switch {
 	case !ok:
@@ -68,10 +65,10 @@ func (s *Service) rejectedTokens(v *fsm.State) (all []*apipb.Finding) {
 		}
 		report := func(within time.Duration, health, cause, remedy string) {
 			if time.Since(use.At) <= within {
-				all = append(all, finding.TokenRejected.New(health, t.Name, remedy, "rejects token %s from %s: %s", t.Name, crowd.Host(use.Peer), cause))
+				all = append(all, finding.TokenRejected.New(health, t.Name, remedy, "rejects token %s from %s: %s", t.Name, connlimit.Host(use.Peer), cause))
 			}
 		}
-		owner := clients.OwnerOfToken(v, nil, t.Name)
+		owner := auth.OwnerOfToken(v, nil, t.Name)
 		replace := fmt.Sprintf("give its user a new one from linkctl token create --role %s %s", s.tokenInfo(t).Role, t.Name)
 		switch {
 		case t.Revoked && owner.Setup == nil: // the lockout is intended

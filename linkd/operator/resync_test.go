@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 )
 
 // A device without a monitor isn't compared, whatever the list of those that wait for a

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/operator/access"
 )
 
 // How many are served at once; the node's own host, where trouble is looked for, has as much room again.

@@ -10,7 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/operator/access"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/prometheus/client_golang/prometheus"

@@ -9,19 +9,21 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/apps/report"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/tokensecret"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/proposer"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/activity"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/logbook"
-	"github.com/holdline/holdline/linkd/proposer"
-	"github.com/holdline/holdline/linkd/provision"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/linkd/operator/access"
+	"github.com/holdline/holdline/linkd/operator/logbook"
+	"github.com/holdline/holdline/linkd/operator/provision"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
-	"github.com/holdline/holdline/transport/iolock"
+	"github.com/holdline/holdline/transport/lib/iolock"
 )
 
 // Replica is the node's copy of the state.
@@ -52,6 +54,8 @@ type Options struct {
 	BootID  string
 	Replica Replica
 	Log     proposer.Log
+	// Indexes are those of the node's application listeners. May be nil.
+	Indexes *report.Indexes
 	// EntryBytes is the size of the largest Raft log entry; 0: the default.
 	EntryBytes int
 	// PreferredSite is the node's preferred_site; empty: none.
@@ -119,7 +123,7 @@ type Options struct {
 	// Activity has this node's contacts with clients. May be nil.
 	Activity *activity.Register
 	// Secrets are those to which tokens are bound.
-	Secrets access.Secrets
+	Secrets tokensecret.Secrets
 	Logger  hclog.Logger
 }
 
@@ -136,6 +140,7 @@ type Service struct {
 	feedTurn  chan struct{} // one slot: for who reads the feed
 	traceTurn chan struct{} // one slot: for who looks through the trace
 	fileTurn  chan struct{} // one slot: files are parsed one at a time, which bounds memory
+	searching iolock.Mutex  // the history's long searches share one core
 	draining  iolock.Mutex  // two drains must not each count on the other's node
 
 	discovering iolock.Mutex // a node has one extra login at a time

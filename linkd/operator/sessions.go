@@ -47,7 +47,7 @@ func (s *Service) Monitors(ctx context.Context, req *connect.Request[apipb.Monit
 func (s *Service) monitors(v *fsm.State, q *apipb.MonitorsRequest) (*apipb.MonitorsResponse, error) {
 	r := &apipb.MonitorsResponse{Applied: s.applied(v)}
 	var more bool
-	r.Monitors, more = page(v.Monitors(), q.PageSize, func(m *fsm.Monitor) bool {
+	r.Monitors, more = page(v.MonitorsAfter(q.After), q.PageSize, func(m *fsm.Monitor) bool {
 		return m.Xref > q.After && (q.Switch == "" || m.Switch == q.Switch) && (q.Session == 0 || m.Session == q.Session) &&
 			(q.Device == "" || m.Device == v.DeviceID(m.Switch, q.Device))
 	}, func(m *fsm.Monitor) *apipb.MonitorInfo { return monitorInfo(v, m) })

@@ -10,10 +10,10 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/status"
-	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/operator/provision"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -25,10 +25,7 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 		return nil, err
 	}
 	q := req.Msg
-	v, err := s.atLevel(ctx, fsm.LevelOperators, "does not support configuration changes")
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	if made := q.MadeFor; made != 0 && made != seen(v) { // this node may be behind the one that was asked first
 		soon, cancel := context.WithTimeout(ctx, ask)
 		defer cancel()
@@ -40,14 +37,14 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 		}
 	}
 	r := &apipb.ApplyResponse{Applied: s.applied(v), MadeFor: seen(v)}
-	to, err := s.review(ctx, v, q, r)
+	change, err := s.review(ctx, v, q, r)
 	if err != nil {
 		return nil, err
 	}
 	if q.DryRun || len(r.Changes) == 0 {
 		return connect.NewResponse(r), nil
 	}
-	switch err := s.setup.Apply(ctx, v, to); {
+	switch err := s.setup.Apply(ctx, change); {
 	case errors.Is(err, provision.ErrGoesOn):
 		r.GoesOn = true
 	case err != nil:
@@ -56,16 +53,16 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 	return connect.NewResponse(r), nil
 }
 
-// review parses a file and adds its errors, warnings and changes to r. It returns the whole
-// configuration that the file leads to. Its only error is that ctx has ended.
-func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyRequest, r *apipb.ApplyResponse) (*config.Shared, error) {
+// review parses a file and adds its errors, warnings and changes to r. It returns nil if the file
+// has errors. Its only error is that ctx has ended.
+func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyRequest, r *apipb.ApplyResponse) (*provision.Change, error) {
 	select {
 	case s.fileTurn <- struct{}{}:
 		defer func() { <-s.fileTurn }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	to, warnings, err := config.ReadShared(ctx, q.Name, []byte(q.Text))
+	file, warnings, err := config.ReadShared(ctx, q.Name, []byte(q.Text))
 	if wrong, ok := errors.AsType[config.Errors](err); ok {
 		for _, e := range wrong {
 			r.Errors = append(r.Errors, e.Error())
@@ -80,66 +77,38 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Warnings = append(r.Warnings, w.Error())
 	}
 	if s.o.NotApplied != nil {
-		for _, text := range s.o.NotApplied(to) {
+		for _, text := range s.o.NotApplied(file) {
 			r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 		}
 	}
-	for _, text := range slices.Concat(provision.DeferTLS(v, to), provision.DeferHabits(v, to), provision.DeferPhoneContexts(v, to)) {
-		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
-	}
-	now := provision.Of(v)
-	to = to.Over(now)
+	change := provision.NewChange(v, file)
+	now, to := change.Now, change.To
 	for _, text := range append(to.GroupWarnings(), to.SwitchWarnings()...) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
-	}
-	if name, level := newestSetting(to); v.Level() < level {
-		text := fmt.Sprintf("%s needs version 0.%d on every node: upgrade them first, and end any hold", name, level)
-		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
-		return nil, nil
 	}
 	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), resetClients(v, to), endedTrials(v, to), addedBesideTrial(v, to)) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	changes, err := now.ChangesContext(ctx, to)
 	if err != nil || len(changes) == 0 {
-		return to, err
+		return change, err
 	}
-	if err := to.CheckGrowth(now); err != nil {
+	if v.Level() < fsm.LevelQueueWrapUp && slices.ContainsFunc(to.Switches, hasQueueWrapUp) {
+		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: errWrapUpTooNew.Error()}.Error()}
+		return nil, nil
+	}
+	if err := change.CheckGrowth(); err != nil {
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: err.Error()}.Error()}
 		return nil, nil
 	}
 	for _, c := range changes {
 		r.Changes = append(r.Changes, &apipb.SetupChange{Action: c.Action, What: c.What, How: cmp.Or(c.How, loses(v, c))})
 	}
-	return to, nil
+	return change, nil
 }
 
-// newestSetting returns the setting in use that needs the highest feature level, if one needs any.
-func newestSetting(s *config.Shared) (name string, level uint32) {
-	switch {
-	case slices.ContainsFunc(s.Switches, hasHotStandby):
-		return "hot_standby", fsm.LevelOwnSubscriptions
-	case slices.ContainsFunc(s.Switches, func(sw config.Switch) bool { return sw.Trial }):
-		return "trial", fsm.LevelTrials
-	case s.Limits.CallRecords != fsm.DefaultCallRecords:
-		return "call_records", fsm.LevelRecordLimit
-	case len(archiveClients(s)) > 0:
-		return "the right archive", fsm.LevelArchives
-	case slices.ContainsFunc(s.Switches, hasDisplayNames):
-		return "display_name", fsm.LevelDisplayNames
-	case s.Timers.CallRetention != 0:
-		return "call_retention", fsm.LevelRetention
-	}
-	return "", 0
-}
-
-func hasHotStandby(sw config.Switch) bool {
-	own := sw.BroadWorks()
-	return own != nil && own.HotStandby
-}
-
-func hasDisplayNames(sw config.Switch) bool {
-	return slices.ContainsFunc(sw.DNs, func(d config.DN) bool { return d.DisplayName != "" })
+func hasQueueWrapUp(sw config.Switch) bool {
+	return slices.ContainsFunc(sw.DNs, func(d config.DN) bool { return d.WrapUp != 0 })
 }
 
 // deletedRecords warns of the changes that delete call records. linkctl restore refuses a backup by the
@@ -177,7 +146,7 @@ func deletedArchives(now, to *config.Shared) (warnings []string) {
 
 func archiveClients(s *config.Shared) (names []string) {
 	for _, c := range s.Clients {
-		if slices.Contains(c.Setup().May, string(clients.MayArchive)) {
+		if slices.Contains(c.Setup().May, string(auth.MayArchive)) {
 			names = append(names, c.Name)
 		}
 	}
@@ -224,7 +193,11 @@ func seen(v *fsm.State) uint64 { return v.Counters().Provisioned + 1 }
 
 // Export implements the call of this name.
 func (s *Service) Export(ctx context.Context, req *connect.Request[apipb.ExportRequest]) (*connect.Response[apipb.ExportResponse], error) {
-	return read(ctx, s, req, apipbconnect.OperatorClient.Export, func(v *fsm.State, _ *apipb.ExportRequest) (*apipb.ExportResponse, error) {
-		return &apipb.ExportResponse{Applied: s.applied(v), Text: string(provision.Of(v).Write())}, nil
+	return read(ctx, s, req, apipbconnect.OperatorClient.Export, func(v *fsm.State, q *apipb.ExportRequest) (*apipb.ExportResponse, error) {
+		of := provision.Of
+		if q.WithoutDns {
+			of = provision.WithoutDNs
+		}
+		return &apipb.ExportResponse{Applied: s.applied(v), Text: string(of(v).Write())}, nil
 	})
 }

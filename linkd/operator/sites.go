@@ -7,8 +7,8 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/cluster/survival"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/cluster/survival"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -19,7 +19,8 @@ func (s *Service) Sites(ctx context.Context, req *connect.Request[apipb.SitesReq
 }
 
 func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesResponse, error) {
-	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: status.Sites(v, true)}
+	calls, withoutSite := callsBySite(v)
+	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: status.Sites(v, calls), CallsWithoutSite: withoutSite}
 	r.Sites = withLinks(v, r.Sites)
 	for sw := range v.Switches() {
 		r.DnsWithoutSite += uint32(v.Census(sw.Name).Devices)
@@ -27,17 +28,30 @@ func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesRespon
 	for _, site := range r.Sites {
 		r.DnsWithoutSite -= min(site.Dns, r.DnsWithoutSite)
 	}
-	for c := range v.Calls() {
-		if len(v.SitesOf(c)) == 0 {
-			r.CallsWithoutSite++
-		}
-	}
 	if s.cutOff() { // nobody here knows how the others are
 		for _, i := range r.Sites {
 			i.CutOff, i.OutOfService = true, i.Dns
 		}
 	}
 	return r, nil
+}
+
+// callsBySite counts a call at each of its sites.
+func callsBySite(v *fsm.State) (calls map[string]uint32, withoutSite uint32) {
+	calls = make(map[string]uint32)
+	for c := range v.Calls() {
+		sites := c.Sites // of its former parties
+		if v.Sited() {
+			sites = v.SitesOf(c)
+		}
+		for _, site := range sites {
+			calls[site]++
+		}
+		if len(sites) == 0 {
+			withoutSite++
+		}
+	}
+	return calls, withoutSite
 }
 
 // withLinks adds the enabled links to their sites, which stay sorted by name.

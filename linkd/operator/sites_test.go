@@ -54,3 +54,17 @@ func TestDNsOfASite(t *testing.T) {
 		}
 	}
 }
+
+func TestCallCountsAtTheSiteOfItsSwitch(t *testing.T) {
+	m := story(t, []*fsmpb.Node{{Id: "n1"}})
+	if calls, without := callsBySite(m.View()); len(calls) != 0 || without != 1 {
+		t.Errorf("%v and %d without a site, want only the latter", calls, without)
+	}
+	put := &fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx", Site: "east"}}}}
+	if _, err := m.ApplyEntry(m.View().Index()+1, 1, &fsmpb.Entry{Commands: []*fsmpb.Command{put}}); err != nil {
+		t.Fatal(err)
+	}
+	if calls, without := callsBySite(m.View()); calls["east"] != 1 || without != 0 {
+		t.Errorf("%v and %d without a site, want one at east", calls, without)
+	}
+}

@@ -15,8 +15,9 @@ import (
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/cluster/group"
 	"github.com/holdline/holdline/linkd/internal/finding"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -180,9 +181,9 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 		r.Level = 0 // unknown
 	}
 	r.Ready = len(r.NotReady) == 0
-	if s.cutOff() {
+	if outage := s.outage(v); outage != "" {
 		for _, sw := range r.Switches {
-			sw.Status, sw.Reason = fsm.StatusDisabled, "no leader is reachable"
+			sw.Status, sw.Reason = fsm.StatusDisabled, outage
 		}
 	}
 	for range v.Sessions() {
@@ -231,6 +232,17 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 		r.Members = append(r.Members, m)
 	}
 	return r
+}
+
+// outage is why this node serves no switch, whatever the state has stored. It is empty if there is no such reason.
+func (s *Service) outage(v *fsm.State) string {
+	switch {
+	case s.cutOff():
+		return "no leader is reachable"
+	case len(group.Outdated(v)) > 0:
+		return "the upgrade is incomplete"
+	}
+	return ""
 }
 
 func (s *Service) cutOff() bool { return s.o.CutOff != nil && s.o.CutOff() }

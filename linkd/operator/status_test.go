@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/finding"
-	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/linkd/operator/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -122,7 +122,7 @@ func TestASilentMemberIsNamed(t *testing.T) {
 }
 
 func TestExcludedMemberPutsNoOtherBehind(t *testing.T) {
-	exclusion := []*apipb.Finding{NodeOutside.Finding(Degraded, "n3", "", finding.Excluded+"it has another history")}
+	exclusion := []*apipb.Finding{finding.NodeOutside.New(finding.Degraded, "n3", "", finding.Excluded+"it has another history")}
 	members := []*apipb.Member{{Applied: 100, Leader: "n1"}, {Applied: 98, Leader: "n1"}, {Applied: 5000, Findings: exclusion}}
 	countBehind(members)
 	for i, want := range []uint64{0, 2, 0} {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/linkd/internal/cluster/succession"
-	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/cluster/survival"
+	"github.com/holdline/holdline/linkd/cluster/survival/succession"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -33,7 +33,7 @@ func (s *Service) awaitCover(ctx context.Context, to string, progressMS uint32) 
 	return r.Successors, nil
 }
 
-// standbyStarting is the refusal after which linkctl repeats its request. Before 0.17, it goes by the text.
+// standbyStarting is the refusal after which linkctl repeats its request.
 func standbyStarting(node string, uncovered int) error {
 	const remedy = "try again, wait for it with a longer --timeout, or use linkctl leader transfer --force"
 	refusal := connect.NewError(connect.CodeFailedPrecondition,

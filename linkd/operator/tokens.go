@@ -46,23 +46,6 @@ func (s *Service) tokenInfo(t *fsm.Token) *apipb.TokenInfo {
 	return i
 }
 
-// atLevel gives the state once the cluster has a feature level: a new one rises when all nodes have
-// said what they know, and one that has just started reads its log first.
-func (s *Service) atLevel(ctx context.Context, level uint32, which string) (*fsm.State, error) {
-	soon, cancel := context.WithTimeout(ctx, ask)
-	defer cancel()
-	v, err := s.o.Replica.WaitFor(soon, func(v *fsm.State) bool { return v.Level() >= level })
-	if err == nil {
-		return v, nil
-	}
-	for n := range s.o.Replica.View().Nodes() {
-		if n.Level < level {
-			return nil, api.Refused("node %s runs an older release, which %s: upgrade it first", n.Id, which)
-		}
-	}
-	return nil, api.Refused("this node is behind the others: try again shortly, or use another node")
-}
-
 // CreateToken implements the call of this name.
 func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.CreateTokenRequest]) (*connect.Response[apipb.CreateTokenResponse], error) {
 	q := req.Msg
@@ -71,15 +54,10 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	if role == 0 && !application || q.Days == 0 || q.Days > most {
 		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("a token needs a role (reader, operator, admin or application) and 1 to %d days", most))
 	}
-	v, err := s.atLevel(ctx, fsm.LevelOperators, "does not support tokens")
-	if err == nil && application {
-		v, err = s.atLevel(ctx, fsm.LevelApplicationRights, "does not support application tokens")
-	}
-	if err != nil {
-		return nil, err
-	}
+	v := s.o.Replica.View()
 	var pin []byte
 	if !application { // an app_listener has a certificate of its own
+		var err error
 		if pin, err = s.o.Pin(); err != nil {
 			return nil, api.Refused("%v", err)
 		}
@@ -91,7 +69,7 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	}
 	token := api.NewToken(pin)
 	hash := sha256.Sum256(token.Secret)
-	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Application: application, Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
+	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Application: application, Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
 	if err := s.commit(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}}); err != nil {
 		return nil, err
 	}

@@ -13,8 +13,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -33,13 +34,14 @@ type tracer struct {
 	q       *apipb.TraceRequest
 	most    int
 	v       *fsm.State
-	names   callNames
+	names   *callNames
 	call    uint64                // that is asked about
 	parts   map[string]bool       // what links call the parts in it
 	devices []string              // names of the device that is asked about
 	ids     map[string]string     // its ID, by switch
 	xrefs   map[string]bool       // clients' monitors of it
 	events  map[fsm.Position]bool // of the feed that may be about the device or call
+	feedAt  fsm.Position          // up to which events is complete
 	place   trace.Place
 	found   []found
 	open    map[question]bool    // requests that were found, and have no answer yet
@@ -64,38 +66,41 @@ type found struct {
 }
 
 func newTracer(s *Service, q *apipb.TraceRequest) *tracer {
-	return &tracer{s: s, q: q, most: int(min(cmp.Or(q.Most, mostTold), mostAsked)), parts: make(map[string]bool), open: make(map[question]bool), asked: make(map[question]request), events: make(map[fsm.Position]bool)}
+	return &tracer{s: s, q: q, names: newCallNames(), most: int(min(cmp.Or(q.Most, mostTold), mostAsked)), parts: make(map[string]bool), open: make(map[question]bool), asked: make(map[question]request), events: make(map[fsm.Position]bool)}
 }
 
 // look takes the present state, and finds events of the feed that may be wanted.
-func (t *tracer) look() {
+func (t *tracer) look(ctx context.Context) {
 	t.v = t.s.o.Replica.View()
-	t.lookForDevice()
-	of := make(map[uint64][]fsm.Position) // a call
-	t.names.learn(t.v, func(r *fsm.Record) {
-		at := fsm.PositionOf(r.Position)
-		if t.q.Device != "" && slices.ContainsFunc(t.devices, func(d string) bool { return names(r, d) }) {
-			t.events[at] = true
-		}
-		if c := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt()); t.q.Call != "" {
-			for _, id := range append([]uint64{c.GetCall(), c.GetSecondaryCall(), c.GetResultCall()}, r.GetRelayed().GetVerbatim().GetIds()...) {
-				of[id] = append(of[id], at)
-			}
-		}
-	})
-	if t.q.Call != "" {
-		t.call = t.names.find(t.v, t.q.Call)
-		for _, at := range of[t.call] {
-			t.events[at] = t.call != 0
+	var marks [][]byte // of which the encoding of a wanted record has one
+	if t.q.Device != "" {
+		t.lookForDevice()
+		for _, d := range t.devices {
+			marks = append(marks, []byte(d))
 		}
 	}
+	if t.q.Call != "" {
+		t.call = t.names.find(ctx, t.v, t.q.Call)
+	}
+	if t.call != 0 {
+		marks = append(marks, protowire.AppendVarint(nil, t.call))
+	}
+	mayBeWanted := func(i fsm.FeedItem) bool { return slices.ContainsFunc(marks, i.MayHave) }
+	t.feedAt = scanFeed(ctx, t.v.Feed(), t.feedAt, mayBeWanted, func(r *fsm.Record) {
+		if isOfCall(r, t.call) || slices.ContainsFunc(t.devices, func(d string) bool { return names(r, d) }) {
+			t.events[fsm.PositionOf(r.Position)] = true
+		}
+	})
+}
+
+func isOfCall(r *fsm.Record, id uint64) bool {
+	c := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt())
+	ids := append([]uint64{c.GetCall(), c.GetSecondaryCall(), c.GetResultCall()}, r.GetRelayed().GetVerbatim().GetIds()...)
+	return id != 0 && slices.Contains(ids, id)
 }
 
 // lookForDevice finds the names of the device that is asked about, and of its monitors.
 func (t *tracer) lookForDevice() {
-	if t.q.Device == "" {
-		return
-	}
 	t.devices, t.ids, t.xrefs = []string{t.q.Device}, make(map[string]string), make(map[string]bool)
 	for sw := range t.v.Switches() {
 		if d, ok := t.v.Device(sw.Name, t.q.Device); ok {
@@ -103,6 +108,8 @@ func (t *tracer) lookForDevice() {
 			t.devices = append(append(t.devices, d.Id), d.Aliases...)
 		}
 	}
+	slices.Sort(t.devices)
+	t.devices = slices.Compact(t.devices) // most switches may have the same
 	for m := range t.v.Monitors() {
 		if m.Device != "" && m.Device == t.ids[m.Switch] {
 			t.xrefs[strconv.FormatUint(m.Xref, 10)] = true
@@ -128,10 +135,16 @@ func (t *tracer) past(ctx context.Context) ([]*apipb.TraceMessage, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	t.look()
+	t.look(ctx)
 	since := time.UnixMilli(t.q.AfterMs)
 	if t.q.LastMs > 0 {
 		since = time.Now().Add(-time.Duration(t.q.LastMs) * time.Millisecond)
+	}
+	if t.wantsAll() {
+		t.place = t.s.o.Trace.Newest(t.most, t.from)
+		t.find(ctx, since)
+		t.found = t.found[max(len(t.found)-t.most, 0):]
+		return t.told(ctx, time.Time{}), ctx.Err()
 	}
 	for {
 		known := len(t.parts)
@@ -146,16 +159,20 @@ func (t *tracer) past(ctx context.Context) ([]*apipb.TraceMessage, error) {
 	}
 }
 
+// wantsAll reports whether every message of the chosen connections is wanted.
+func (t *tracer) wantsAll() bool { return t.q.Device == "" && t.q.Call == "" }
+
 // find takes what was said since it last did and may be wanted: what has one of the wanted
 // names in it somewhere, and answers to that. So few messages need to be decoded.
 func (t *tracer) find(ctx context.Context, since time.Time) {
+	marksOf := make(map[*trace.Source][][]byte)
 	t.place = t.s.o.Trace.After(t.place, since, func(r trace.Record) bool {
 		if ctx.Err() != nil || !t.from(r.Source) {
 			return ctx.Err() == nil
 		}
 		if r.Events {
 			r.Told(func(e trace.Told, edition uint32) {
-				if t.q.Device+t.q.Call == "" || t.events[e.At] {
+				if t.wantsAll() || t.events[e.At] {
 					f := found{Record: r, event: e, edition: edition}
 					f.Octets = nil
 					t.take(f)
@@ -163,7 +180,11 @@ func (t *tracer) find(ctx context.Context, since time.Time) {
 			})
 			return true
 		}
-		marks := t.marks(r.Source)
+		marks, known := marksOf[r.Source]
+		if !known {
+			marks = t.marks(r.Source)
+			marksOf[r.Source] = marks
+		}
 		r.Source.Protocol.Messages(r.Octets, func(message []byte, number uint32) {
 			answers := question{r.Source, !r.Said, number}
 			if !t.open[answers] && !mentions(message, marks) {
@@ -192,7 +213,7 @@ func (t *tracer) take(f found) {
 func (t *tracer) told(ctx context.Context, until time.Time) (out []*apipb.TraceMessage) {
 	octets := 0
 	for ctx.Err() == nil && len(t.found) > 0 && (until.IsZero() || !t.found[0].Time.After(until)) {
-		if m := t.tell(t.found[0]); m != nil {
+		if m := t.tell(ctx, t.found[0]); m != nil {
 			out, octets = append(out, m), octets+proto.Size(m)
 		}
 		for octets > mostBytes || len(out) > t.most {
@@ -206,6 +227,9 @@ func (t *tracer) told(ctx context.Context, until time.Time) (out []*apipb.TraceM
 
 // from tells whether what was said on a connection may be wanted.
 func (t *tracer) from(s *trace.Source) bool {
+	if t.call != 0 && s.Link != "" && s.Switch != t.names.switchOf[t.call] {
+		return false
+	}
 	return (t.q.Switch == "" || s.Switch == t.q.Switch) && (t.q.Link == "" || s.Link == t.q.Link) && (t.q.Client == "" || s.Is(t.q.Client))
 }
 
@@ -246,7 +270,7 @@ func mentions(message []byte, marks [][]byte) bool {
 }
 
 // tell writes a message down if it is wanted; else nil.
-func (t *tracer) tell(f found) *apipb.TraceMessage {
+func (t *tracer) tell(ctx context.Context, f found) *apipb.TraceMessage {
 	if f.Octets == nil {
 		if r, ok := t.v.Feed().At(f.event.At); ok {
 			f.Octets = f.Source.Protocol.Event(r, f.event, f.edition)
@@ -272,6 +296,9 @@ func (t *tracer) tell(f found) *apipb.TraceMessage {
 	out := &apipb.TraceMessage{
 		TimeMs: f.Time.UnixMilli(), Node: t.s.o.NodeID, Switch: f.Source.Switch, Link: f.Source.Link, Client: f.Source.Client(), Peer: f.Source.Peer,
 		Sent: f.Said, Standby: f.Source.Link != "" && !f.Driven, Name: m.Name, Answers: asked.name, Device: cmp.Or(line.Device, asked.device), Text: line.Text, Like: line.Like,
+	}
+	if line.Call != "" {
+		t.names.learn(ctx, t.v, f.Source.Switch)
 	}
 	if f.Source.Link != "" {
 		out.SwitchCall, out.Call = line.Call, t.names.call(f.Source.Link, line.Call, out.TimeMs)
@@ -415,7 +442,7 @@ func (s *Service) here(ctx context.Context, q *apipb.TraceRequest, tell func(*ap
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		t.look()
+		t.look(ctx)
 		t.find(ctx, time.Time{})
 		if more := t.told(ctx, time.Now().Add(-toldEvery)); len(more) > 0 {
 			if err := tell(&apipb.TraceResponse{Messages: more}); err != nil {

@@ -3,6 +3,7 @@ package operator
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -14,14 +15,14 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/cstamap"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/logbook"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/linkd/operator/logbook"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/csta"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -105,7 +106,7 @@ func talk(t *testing.T) (*api.Client, *trace.Source) {
 	var driven *trace.Source
 	for i := range 2 {
 		ring := trace.New(1 << 20)
-		link := ring.Link(cstamap.Said, "pbx", "a")
+		link := ring.Link(cstamap.TraceDecoder, "pbx", "a")
 		link.Monitors(func(device string) (string, bool) { return map[string]string{"1000": "m1"}[device], device == "1000" })
 		if i == 0 {
 			driven = link
@@ -121,7 +122,7 @@ func talk(t *testing.T) (*api.Client, *trace.Source) {
 		if i == 1 {
 			link.Heard(time.Now().Add(time.Second), frame(t, csta.EventInvokeID, delivered("m1", "y", "1000", outside))) // which n1 didn't hear
 		} else {
-			client := ring.Client(cstamap.Said, "pbx", "192.0.2.1:4711")
+			client := ring.Client(cstamap.TraceDecoder, "pbx", "192.0.2.1:4711")
 			client.Name("ts-a")
 			client.Heard(time.Now(), frame(t, 7, "<MakeCall><callingDevice>1000</callingDevice><calledDirectoryNumber>"+outside+"</calledDirectoryNumber></MakeCall>"))
 			client.Said(frame(t, csta.EventInvokeID, delivered("1", "1", "1000", outside)))
@@ -350,5 +351,24 @@ func TestTrace_OfACallWithAShortID(t *testing.T) {
 	want := []string{"n1 a< DeliveredEvent 1/x 1000 calling •••89, state alerting", "n1 ts-a> DeliveredEvent 1/x 1000 calling •••89, state alerting"}
 	if got := traced(t, c, &apipb.TraceRequest{Call: "1", Most: 10}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTraceSelectsTheFeedRecordsOfACall(t *testing.T) {
+	m := story(t, []*fsmpb.Node{{Id: "n1"}})
+	s, feed := New(Options{Replica: fixed{m}, Raft: with(new(fakeRaft))}), m.View().Feed()
+	for asked, id := range map[string]uint64{"1": 1, "x": 1, "2": 2, "y": 2} {
+		want := make(map[fsm.Position]bool)
+		_ = feed.After(feed.Floor(), func(r *fsm.Record) bool {
+			if r.GetCall().GetCall() == id {
+				want[fsm.PositionOf(r.Position)] = true
+			}
+			return true
+		})
+		tr := newTracer(s, &apipb.TraceRequest{Call: asked})
+		tr.look(t.Context())
+		if len(want) == 0 || !maps.Equal(tr.events, want) {
+			t.Errorf("call %s has the records %v, want %v", asked, tr.events, want)
+		}
 	}
 }

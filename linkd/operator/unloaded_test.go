@@ -53,7 +53,7 @@ func TestStatusOfANodeWithoutState(t *testing.T) {
 func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
 	rejected := finding.NodeOutside.New(finding.Degraded, "e2", "run linkd rejoin", "")
 	rejected.Edge = true
-	m := machine(t, []*fsmpb.Node{{Id: "n1"}, {Id: "e1", Edge: true}})
+	m := machine(t, []*fsmpb.Node{{Id: "n1", Level: fsm.MaxLevel}, {Id: "e1", Edge: true, Level: fsm.MaxLevel}})
 	o := Options{Replica: fixed{m}, Stranded: (*fsm.Node).GetEdge, Findings: func() []*apipb.Finding { return []*apipb.Finding{rejected} }}
 	r, _ := alone(t, o, "n1", raft.Server{ID: "n1"}, raft.Server{ID: "e1", Suffrage: raft.Nonvoter})
 	var named []string

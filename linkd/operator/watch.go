@@ -13,9 +13,9 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/internal/stored"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
+	"github.com/holdline/holdline/linkd/operator/access"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
@@ -62,7 +62,7 @@ func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*a
 		v := s.o.Replica.View()
 		var failed error
 		var err error
-		at, err = s.readFeed(ctx, v.Feed(), at, func(r *fsm.Record) bool {
+		at, err = s.readFeed(ctx, v.Feed(), at, everyRecord, func(r *fsm.Record) bool {
 			if !wanted(q, r) {
 				return true
 			}

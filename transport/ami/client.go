@@ -1,6 +1,7 @@
 package ami
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -13,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/transport/iolock"
+	"github.com/holdline/holdline/transport/lib/iolock"
 )
 
 // Options of a client.
@@ -75,12 +76,16 @@ type Client struct {
 type asked struct {
 	answer Answer
 	done   func(Answer, error)
+	// incomplete is the error for a response that was too long, or nil.
+	incomplete error
 }
 
 // Answer is what came of an action.
 type Answer struct {
 	Response *Message
 	Rows     []*Message // of a list, without the message that completes it
+	// Truncated counts the messages of the list that were too long. Such a row has only the headers that fit.
+	Truncated int
 }
 
 // Open logs in on a connection, and returns once Asterisk has fully booted and a fence came back.
@@ -166,12 +171,15 @@ func startOf(booted *Message) time.Time {
 }
 
 // Run reads until the connection is over, and says why. Events, and what came of actions and
-// fences, are handed on in the order in which Asterisk wrote them.
+// fences, are handed on in the order in which Asterisk wrote them. A response that is too long fails
+// its action, and a row is truncated. For any other such message, odd receives the *TooLongError.
 func (c *Client) Run(event func(*Message), odd func(error)) error {
 	for {
 		m, err := c.reader.Read()
-		if errors.Is(err, ErrTooLong) {
-			odd(err)
+		if long, ok := errors.AsType[*TooLongError](err); ok {
+			if !c.takeTooLong(long) {
+				odd(err)
+			}
 			continue
 		}
 		if err != nil {
@@ -180,6 +188,25 @@ func (c *Client) Run(event func(*Message), odd func(error)) error {
 		}
 		c.take(m, event)
 	}
+}
+
+// takeTooLong gives a message to the action to whose response or list it belongs, and reports whether there is one.
+// A row does not fail its list, because it would recur in every reading.
+func (c *Client) takeTooLong(long *TooLongError) bool {
+	m := long.Part
+	c.mu.Lock()
+	q := c.asked[m.Get("ActionID")]
+	c.mu.Unlock()
+	if q == nil || m.Response() == "" && q.answer.Response == nil {
+		return false
+	}
+	if m.Response() != "" {
+		q.incomplete = long
+	} else {
+		q.answer.Truncated++
+	}
+	c.take(m, func(*Message) {})
+	return true
 }
 
 // take hands on one message.
@@ -240,7 +267,7 @@ func (c *Client) answered(id string, q *asked, err error) {
 	c.mu.Lock()
 	delete(c.asked, id)
 	c.mu.Unlock()
-	q.done(q.answer, err)
+	q.done(q.answer, cmp.Or(err, q.incomplete))
 }
 
 // Ask writes an action. done is called by Run in the place of the answer, or once the connection

@@ -2,6 +2,7 @@ package ami
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -120,4 +121,41 @@ func FuzzReader(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestLineThatFillsTheBufferDoesNotEndItsMessage(t *testing.T) {
+	r := NewReader(strings.NewReader("Event: A\r\nX: " + strings.Repeat("x", 32<<10-3) + "\r\nY: 1\r\n\r\nEvent: B\r\n\r\n"))
+	_, err := r.Read()
+	if long, ok := errors.AsType[*TooLongError](err); !ok || long.Part.Event() != "A" || long.Part.Get("Y") != "1" {
+		t.Errorf("the long message gives %#v", err)
+	}
+	if m, err := r.Read(); err != nil || m.Event() != "B" {
+		t.Errorf("the next message is %+v, %v", m, err)
+	}
+}
+
+func TestTooLongResponseFailsItsActionAndARowIsTruncated(t *testing.T) {
+	long := "X: " + strings.Repeat("x", 100<<10) + "\r\n"
+	stream := "Response: Success\r\nActionID: 1\r\n" + long + "\r\n" +
+		"Response: Success\r\nActionID: 2\r\nEventList: start\r\n\r\n" +
+		"Event: Row\r\n" + long + "Uniqueid: 7\r\nActionID: 2\r\n\r\n" +
+		"Event: Row\r\nActionID: 2\r\n\r\n" +
+		"Event: End\r\nActionID: 2\r\nEventList: Complete\r\n\r\n" +
+		"Event: Hangup\r\n" + long + "\r\nEvent: Next\r\n\r\n"
+	var got []string
+	c := &Client{reader: NewReader(strings.NewReader(stream)), asked: make(map[string]*asked)}
+	for _, id := range []string{"1", "2"} {
+		c.asked[id] = &asked{done: func(a Answer, err error) {
+			got = append(got, fmt.Sprintf("%s failed=%t truncated=%d", id, errors.Is(err, ErrTooLong), a.Truncated))
+			for _, row := range a.Rows {
+				got = append(got, "row"+row.Get("Uniqueid"))
+			}
+		}}
+	}
+	_ = c.Run(func(m *Message) { got = append(got, m.Event()) }, func(err error) {
+		got = append(got, "lost "+err.(*TooLongError).Part.Event())
+	})
+	if got, want := strings.Join(got, ", "), "1 failed=true truncated=0, 2 failed=false truncated=1, row7, row, lost Hangup, Next"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

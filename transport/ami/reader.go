@@ -18,6 +18,12 @@ const (
 // ErrTooLong is for a message that was passed over: what follows it can be read.
 var ErrTooLong = errors.New("an AMI message is too long")
 
+// TooLongError is an ErrTooLong with the headers that were within the limits.
+type TooLongError struct{ Part *Message }
+
+func (e *TooLongError) Error() string { return ErrTooLong.Error() }
+func (e *TooLongError) Unwrap() error { return ErrTooLong }
+
 // Reader reads messages.
 type Reader struct {
 	in    *bufio.Reader
@@ -42,34 +48,42 @@ func (r *Reader) greeting() (version string, err error) {
 }
 
 // Read reads the next message. Empty ones, which Asterisk writes behind some errors, don't count.
+// After a *TooLongError, the next message can be read.
 func (r *Reader) Read() (*Message, error) {
 	r.text = r.text[:0]
-	long := false
-	for {
-		line, err := r.in.ReadSlice('\n')
+	for headers, omitted := 0, false; ; {
+		line, fits, err := r.readLine()
 		switch {
-		case errors.Is(err, bufio.ErrBufferFull):
-			long = true
-			continue
-		case err == io.EOF && len(r.text)+len(line) > 0:
+		case err == io.EOF && (len(r.text)+len(line) > 0 || omitted || !fits):
 			return nil, io.ErrUnexpectedEOF // cut off in the middle
 		case err != nil:
 			return nil, err
 		}
-		end := len(bytes.TrimRight(line, "\r\n")) == 0
+		end := fits && len(bytes.TrimRight(line, "\r\n")) == 0
 		switch {
-		case end && long:
-			return nil, ErrTooLong
+		case end && omitted:
+			part, _ := Parse(string(r.text)) // it is within the limits
+			return nil, &TooLongError{part}
 		case end && len(r.text) > 0:
 			if r.trace != nil {
 				r.trace(r.text)
 			}
 			return Parse(string(r.text))
 		case end:
-		case len(r.text)+len(line) > maxMessage:
-			long = true
+		case !fits, len(r.text)+len(line) > maxMessage, headers+1 == maxHeaders:
+			omitted = true
 		default:
 			r.text = append(r.text, line...)
+			headers++
+		}
+	}
+}
+
+// readLine returns the next line, or only its end if it does not fit into the buffer.
+func (r *Reader) readLine() (line []byte, fits bool, err error) {
+	for fits = true; ; fits = false {
+		if line, err = r.in.ReadSlice('\n'); !errors.Is(err, bufio.ErrBufferFull) {
+			return line, fits, err
 		}
 	}
 }

@@ -47,6 +47,8 @@ func (c *Client) ask(ctx context.Context, r request) error {
 		switch {
 		case f.Kind == ErrUnreachable && before != nil:
 			return before // silence after "no leader" tells less than that did
+		case f.Kind == ErrNoLeader && before != nil && !time.Now().Before(deadline):
+			return before // the deadline has cut this round short, perhaps before it could test for TLS
 		case done:
 			return err
 		case f.Kind != ErrNoLeader, r.change && time.Until(deadline) < shortestRound:

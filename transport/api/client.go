@@ -134,5 +134,9 @@ func (c *Client) answered(e endpoint) {
 }
 
 func (c *Client) operator(e endpoint) apipbconnect.OperatorClient {
-	return NewNodeClient(c.http, e.url(), connect.WithReadMaxBytes(64<<20))
+	options := []connect.ClientOption{connect.WithReadMaxBytes(64 << 20)}
+	if e.socket() { // compression would only cost the node CPU time
+		options = append(options, connect.WithAcceptCompression("gzip", nil, nil))
+	}
+	return NewNodeClient(c.http, e.url(), options...)
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 // expiring is a timeout that a test waits out. A response must arrive within an endpoint's share of

@@ -30,6 +30,5 @@ func callClients[Q, R any](ctx context.Context, c *Client, how request, method c
 	send := func(node apipbconnect.OperatorClient, ctx context.Context, q *connect.Request[Q]) (*connect.Response[R], error) {
 		return method(node.(apipbconnect.ClientsClient), ctx, q)
 	}
-	r, err := unary(ctx, c, how, send, q)
-	return r, adviseUpgrade(err, "This command needs version 0.14 on the node")
+	return unary(ctx, c, how, send, q)
 }

@@ -15,8 +15,7 @@ func (c *Client) Reload(ctx context.Context, q *apipb.ReloadRequest) (*apipb.Rel
 	send := func(node apipbconnect.OperatorClient, ctx context.Context, q *connect.Request[apipb.ReloadRequest]) (*connect.Response[apipb.ReloadResponse], error) {
 		return node.(apipbconnect.ConfigurationClient).Reload(ctx, q)
 	}
-	r, err := unary(ctx, c, request{op: "reload the configuration", change: true}, send, q)
-	return r, adviseUpgrade(err, "The node runs a version before 0.14: restart it")
+	return unary(ctx, c, request{op: "reload the configuration", change: true}, send, q)
 }
 
 // DiscoverAt sends the request to one node, whose client must come from NewNodeClient.
@@ -30,6 +29,5 @@ func DiscoverAt(node apipbconnect.OperatorClient, ctx context.Context, q *connec
 
 // Discover lists the phones and queues that a switch reports.
 func (c *Client) Discover(ctx context.Context, q *apipb.DiscoverRequest) (*apipb.DiscoverResponse, error) {
-	r, err := unary(ctx, c, request{op: "list the phones and queues", bulk: true}, DiscoverAt, q)
-	return r, adviseUpgrade(err, "This needs version 0.14 on the nodes. Until the upgrade, use --ami or --esl")
+	return unary(ctx, c, request{op: "list the phones and queues", bulk: true}, DiscoverAt, q)
 }

@@ -75,8 +75,7 @@ func (a Attempt) Reason() string {
 	case errors.Is(a.Err, io.EOF), errors.Is(a.Err, io.ErrUnexpectedEOF), errors.Is(a.Err, syscall.EPIPE), errors.Is(a.Err, syscall.ECONNRESET):
 		return a.closed()
 	case errors.As(a.Err, &op):
-		var call *os.SyscallError
-		if errors.As(op.Err, &call) {
+		if call, ok := errors.AsType[*os.SyscallError](op.Err); ok {
 			return call.Err.Error()
 		}
 		return op.Err.Error()

@@ -10,7 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // DefaultPort is the API's port where an address names none.

@@ -11,7 +11,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 )
 
 // ServerConfig says how the API is served. The zero value serves plain HTTP to everybody.
@@ -55,7 +55,7 @@ func Serve(ctx context.Context, ln net.Listener, svc Service, cfg ServerConfig) 
 
 	options := connect.WithInterceptors(append(cfg.Interceptors, leaving{streams})...)
 	srv := newServer(withPages(guard(NewHandler(svc, options), cfg.Admit), cfg.Pages), cfg)
-	all := append([]net.Listener{secured{crowd.Bounded(ln, cfg.MaxConnections), cfg.TLS}}, cfg.Ways...)
+	all := append([]net.Listener{secured{connlimit.Bounded(ln, cfg.MaxConnections), cfg.TLS}}, cfg.Ways...)
 	served := make(chan error, len(all))
 	for _, l := range all {
 		go func() { served <- srv.Serve(l) }()

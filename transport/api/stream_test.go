@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/transport/lib/loopback"
 )
 
 func sends(positions ...string) func(context.Context, *apipb.WatchRequest, func(*apipb.WatchEvent) error) error {

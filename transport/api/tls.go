@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // ClientTLS reads what a client needs: the CA that signed the nodes'

@@ -33,6 +33,7 @@ func (d *Decoder) Decode(body []byte) (Message, Info, error) {
 		d.info.Leniencies |= LenientEncoding
 	}
 	d.scan.Begin(text, MaxElements)
+	d.scan.longest = 0
 	m := d.message()
 	info := d.info
 	d.scan.Src, d.info = "", Info{} // the caller's alone
@@ -41,6 +42,10 @@ func (d *Decoder) Decode(body []byte) (Message, Info, error) {
 	}
 	return m, info, nil
 }
+
+// LongestText returns the length in bytes of the longest text in the message that was decoded last. Unknown
+// elements and raw private data are not decoded, and do not count.
+func (d *Decoder) LongestText() int { return d.scan.longest }
 
 // message reads the document. What it returns counts only if the scanner notes
 // no error.

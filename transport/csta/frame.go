@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 
@@ -32,7 +33,7 @@ type Frame struct {
 type FrameReason string
 
 // The reasons for a FrameError. There is no marker to find the next frame
-// by: after any of them the connection has to be closed.
+// by: after any of them but FrameNotXML the connection has to be closed.
 const (
 	FrameFormat   FrameReason = "the format indicator is not 0 (TCP without SOAP)"
 	FrameShort    FrameReason = "the length is less than the header's 8 octets"
@@ -62,7 +63,7 @@ func (e *FrameError) Error() string {
 //
 // It returns io.EOF if the stream ends between frames, io.ErrUnexpectedEOF if
 // it ends inside one, a *FrameError for a frame that can't be read, else the
-// reader's error.
+// reader's error. With FrameNotXML it also returns the frame, and the next one can be read.
 func ReadFrame(r *bufio.Reader, buf []byte, max int) (Frame, error) {
 	if max <= 0 || max > MaxFrame {
 		max = MaxFrame
@@ -107,10 +108,17 @@ func ReadFrame(r *bufio.Reader, buf []byte, max int) (Frame, error) {
 		}
 		return Frame{}, err
 	}
+	f := Frame{InvokeID: uint16(invoke), Body: buf}
 	if !looksLikeXML(buf) {
-		return fail(FrameNotXML)
+		return f, &FrameError{Reason: FrameNotXML, Header: head, Length: length}
 	}
-	return Frame{InvokeID: uint16(invoke), Body: buf}, nil
+	return f, nil
+}
+
+// IsNotXML reports whether an error of ReadFrame concerns only the frame's body.
+func IsNotXML(err error) bool {
+	bad, ok := errors.AsType[*FrameError](err)
+	return ok && bad.Reason == FrameNotXML
 }
 
 // looksLikeXML tells XML from a peer that lost count of its octets or speaks

@@ -64,7 +64,7 @@ func TestDecode_Lenient(t *testing.T) {
 		{"response without namespace", `<SystemRegisterResponse><sysStatRegisterID>1</sysStatRegisterID></SystemRegisterResponse>`,
 			&SystemRegisterResponse{SysStatRegisterID: "1"}, LenientNamespace},
 		{"TransferredEvent", `<TransferredEvent ` + ns4 + `><monitorCrossRefID>1</monitorCrossRefID></TransferredEvent>`,
-			&TransferedEvent{CallEvent: CallEvent{Monitored: Monitored{"1"}}}, LenientSpelling},
+			&TransferedEvent{Monitored: Monitored{"1"}}, LenientSpelling},
 		{"systemResourceAvailability", `<CSTAErrorCode ` + ns4 + `><systemResourceAvailability>generic</systemResourceAvailability></CSTAErrorCode>`,
 			NewError(ErrorSystemResource, ResourceGeneric), LenientSpelling},
 		{"unspecified error", `<CSTAErrorCode ` + ns4 + `><unspecified/></CSTAErrorCode>`, NewError(ErrorUnspecified, ""), 0},

@@ -37,8 +37,6 @@ func TestDecode_Refused(t *testing.T) {
 		{"deep nesting in a text", "<SystemStatus><systemStatus>" + nested(MaxDepth) + "</systemStatus></SystemStatus>", "nested too deep"},
 		{"many elements", "<x>" + strings.Repeat("<a/>", MaxElements) + "</x>", "too many elements"},
 		{"many attributes", "<x" + strings.Repeat(" a='1'", MaxAttributes+1) + "/>", "too many attributes"},
-		{"a long text", "<SystemStatus><systemStatus>" + strings.Repeat("x", MaxText+1) + "</systemStatus></SystemStatus>", "text content is too long"},
-		{"a long text in pieces", "<SystemStatus><systemStatus>" + strings.Repeat("xxxxxxxx<!---->", MaxText/8+1) + "</systemStatus></SystemStatus>", "text content is too long"},
 		{"no end tag", "<SystemStatus><systemStatus>normal</systemStatus>", "an element has no end tag"},
 		{"no end tag of a text", "<SystemStatus><systemStatus>normal", "an element has no end tag"},
 		{"wrong end tag", "<SystemStatus><systemStatus>normal</systemstatus></SystemStatus>", "an end tag does not match"},
@@ -75,7 +73,8 @@ func TestDecode_AtTheLimits(t *testing.T) {
 		"depth":      strings.Repeat("<a>", MaxDepth) + strings.Repeat("</a>", MaxDepth),
 		"elements":   "<x>" + strings.Repeat("<a/>", MaxElements-1) + "</x>",
 		"attributes": "<x" + strings.Repeat(" a='1'", MaxAttributes) + "/>",
-		"text":       "<SystemStatus><systemStatus>" + strings.Repeat("x", MaxText) + "</systemStatus></SystemStatus>",
+		"text":       "<SystemStatus><systemStatus>" + strings.Repeat("x", MaxBody-58) + "</systemStatus></SystemStatus>",
+		"references": "<SystemStatus><systemStatus>&amp;" + strings.Repeat("\xe9", MaxBody-63) + "</systemStatus></SystemStatus>",
 		"length":     strings.Repeat(" ", MaxBody-4) + "<x/>",
 	} {
 		if _, _, err := Decode([]byte(body)); err != nil {

@@ -217,8 +217,8 @@ func lookUp(attrs, name string) (string, bool) {
 // name with at most one prefix.
 func splitName(name string) (prefix, local string) {
 	local = name
-	if i := strings.IndexByte(name, ':'); i >= 0 {
-		prefix, local = name[:i], name[i+1:]
+	if before, after, ok := strings.Cut(name, ":"); ok {
+		prefix, local = before, after
 		if prefix == "" {
 			return "", ""
 		}

@@ -155,8 +155,8 @@ func (r filler) fill(v reflect.Value) {
 			r.fillAll(v)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			r.fill(v.Field(i))
+		for _, field := range v.Fields() {
+			r.fill(field)
 		}
 	default:
 		panic(fmt.Sprintf("a message has a field of type %v", v.Type()))
@@ -184,8 +184,7 @@ func FuzzRoundTrip(f *testing.F) {
 		m := New(names[which%uint64(len(names))])
 		r.fill(reflect.ValueOf(m).Elem())
 		out, err := Append(nil, m, Ed6)
-		var missing *MissingError
-		if errors.As(err, &missing) {
+		if _, ok := errors.AsType[*MissingError](err); ok {
 			return
 		}
 		if err != nil {

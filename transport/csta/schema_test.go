@@ -35,7 +35,7 @@ func loadSchema(t testing.TB) []schemaMessage {
 			continue
 		}
 		m := schemaMessage{name: name}
-		for _, word := range strings.Fields(rest) {
+		for word := range strings.FieldsSeq(rest) {
 			word, ed6 := strings.CutSuffix(word, "+6")
 			child, kind, _ := strings.Cut(word, ":")
 			m.children = append(m.children, schemaChild{child, kind, ed6})

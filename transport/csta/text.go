@@ -8,7 +8,6 @@ const (
 	MaxDepth      = markup.MaxDepth      // open elements
 	MaxElements   = 8192                 // elements in a message
 	MaxAttributes = markup.MaxAttributes // attributes of one element
-	MaxText       = markup.MaxText       // octets of one element's text
 )
 
 // SyntaxError is a body that is not well-formed enough to be read, or that
@@ -16,7 +15,10 @@ const (
 type SyntaxError = markup.SyntaxError
 
 // scanner reads a message's tags and its peers' way with texts.
-type scanner struct{ markup.Scanner }
+type scanner struct {
+	markup.Scanner
+	longest int // length of the longest text that was read
+}
 
 // text reads the content of the start tag that was read last as text: without
 // white space at either end, with references resolved, CDATA taken in and
@@ -25,6 +27,7 @@ type scanner struct{ markup.Scanner }
 // attrs are the attributes that belong to the text.
 func (s *scanner) text() (value, attrs, wrapped string) {
 	if value, ok := s.PlainText(); ok {
+		s.longest = max(s.longest, len(value))
 		return value, s.Attrs(), ""
 	}
 	attrs = s.Attrs()
@@ -36,5 +39,6 @@ func (s *scanner) text() (value, attrs, wrapped string) {
 		attrs, wrapped = s.Attrs(), s.LocalName()
 		s.Enter()
 	})
+	s.longest = max(s.longest, len(value))
 	return value, attrs, wrapped
 }

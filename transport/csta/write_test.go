@@ -15,13 +15,13 @@ func TestAppend_FullShape(t *testing.T) {
 		ed   Edition
 		want string
 	}{
-		{&DeliveredEvent{ProgressEvent: ProgressEvent{CallEvent: CallEvent{Monitored: Monitored{"101"},
-			LocalConnectionInfo: StateAlerting, Cause: CauseNewCall}, CallingDevice: Subject("1000"), CalledDevice: Subject("1001"),
-			LastRedirectionDevice: RedirectionDeviceID{Kind: DeviceNotRequired}}, Connection: Connection("77", "1001"),
+		{&DeliveredEvent{Monitored: Monitored{"101"},
+			LocalConnectionInfo: StateAlerting, Cause: CauseNewCall, CallingDevice: Subject("1000"), CalledDevice: Subject("1001"),
+			LastRedirectionDevice: RedirectionDeviceID{Kind: DeviceNotRequired}, Connection: Connection("77", "1001"),
 			AlertingDevice: Subject("1001")}, Ed4,
 			`<DeliveredEvent xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed4"><monitorCrossRefID>101</monitorCrossRefID><connection><callID>77</callID><deviceID>1001</deviceID></connection><alertingDevice><deviceIdentifier>1001</deviceIdentifier></alertingDevice><callingDevice><deviceIdentifier>1000</deviceIdentifier></callingDevice><calledDevice><deviceIdentifier>1001</deviceIdentifier></calledDevice><lastRedirectionDevice><notRequired/></lastRedirectionDevice><localConnectionInfo>alerting</localConnectionInfo><cause>newCall</cause></DeliveredEvent>`},
-		{&ConnectionClearedEvent{CallEvent: CallEvent{Monitored: Monitored{"101"}, LocalConnectionInfo: StateNull,
-			Cause: CauseSwitchingFunctionTerminated}, DroppedConnection: Connection("77", "1000"),
+		{&ConnectionClearedEvent{Monitored: Monitored{"101"}, LocalConnectionInfo: StateNull,
+			Cause: CauseSwitchingFunctionTerminated, DroppedConnection: Connection("77", "1000"),
 			ReleasingDevice: SubjectDeviceID{Kind: DeviceNotKnown}}, Ed6,
 			`<ConnectionClearedEvent xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed6"><monitorCrossRefID>101</monitorCrossRefID><droppedConnection><callID>77</callID><deviceID>1000</deviceID></droppedConnection><releasingDevice><notKnown/></releasingDevice><localConnectionInfo>null</localConnectionInfo><cause>switchingFunctionTerminated</cause></ConnectionClearedEvent>`},
 		{&StartApplicationSessionPosResponse{SessionID: "123456789", ActualProtocolVersion: Ed4.Namespace(), ActualSessionDuration: new(600)}, Ed4,
@@ -85,7 +85,7 @@ func TestAppend_Text(t *testing.T) {
 
 func TestAppend_Missing(t *testing.T) {
 	full := func() *DeliveredEvent {
-		return &DeliveredEvent{ProgressEvent: ProgressEvent{CallEvent: CallEvent{Monitored: Monitored{"1"}, Cause: CauseNormal}},
+		return &DeliveredEvent{Monitored: Monitored{"1"}, Cause: CauseNormal,
 			Connection: Connection("77", "1001")}
 	}
 	for element, spoil := range map[string]func(*DeliveredEvent){
@@ -128,7 +128,7 @@ func TestAppend_Missing(t *testing.T) {
 		"heldCall":           &TransferCall{},
 		"activeCall":         &ReconnectCall{},
 		"crossRefIdentifier": &RouteEnd{},
-		"transferredConnections": &TransferedEvent{CallEvent: CallEvent{Monitored: Monitored{"1"}, Cause: CauseTransfer},
+		"transferredConnections": &TransferedEvent{Monitored: Monitored{"1"}, Cause: CauseTransfer,
 			PrimaryOldCall: Connection("1", "2")},
 	} {
 		var missing *MissingError

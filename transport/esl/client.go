@@ -220,13 +220,13 @@ func (c *Client) take(m message) error {
 	case typeEvent:
 		if len(c.o.Interests) > 0 {
 			e := c.o.Headers().Parse(m.body)
-			c.takeResult(e, m.body)
+			c.takeResult(e, m)
 			return c.takeEvent(e)
 		}
 	case typeReply:
-		return c.respond(m.replyText)
+		return c.respond(resultOf(m.replyText))
 	case typeResponse:
-		return c.respond(string(m.body))
+		return c.respond(m.result(m.body))
 	case typeDisconnect:
 		return errors.New("the server is shutting down, or has disconnected this client")
 	}
@@ -234,7 +234,7 @@ func (c *Client) take(m message) error {
 }
 
 // respond completes the oldest command. Responses have no ID.
-func (c *Client) respond(text string) error {
+func (c *Client) respond(text string, err error) error {
 	c.mu.Lock()
 	if len(c.pending) == 0 {
 		c.mu.Unlock()
@@ -247,8 +247,16 @@ func (c *Client) respond(text string) error {
 		c.fences.judge.Awaited()
 	}
 	c.mu.Unlock()
-	done(resultOf(text))
+	done(text, err)
 	return nil
+}
+
+// result is resultOf for the output that a message's body ends with.
+func (m message) result(output []byte) (string, error) {
+	if m.cut {
+		return "", ErrTooLong
+	}
+	return resultOf(string(output))
 }
 
 // resultOf returns a command's output, or the refusal that it is.

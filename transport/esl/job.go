@@ -51,11 +51,11 @@ func (c *Client) SendJob(command Command, done func(text string, err error)) err
 	return err
 }
 
-// takeResult finishes the job of an event, if it is this client's. text is the whole event.
-func (c *Client) takeResult(e Event, text []byte) {
+// takeResult finishes the job of an event, if it is this client's. m is the event's frame.
+func (c *Client) takeResult(e Event, m message) {
 	if e.Name() == jobEvent {
-		_, body, _ := bytes.Cut(text, []byte("\n\n"))
-		output, err := resultOf(string(body))
+		_, body, _ := bytes.Cut(m.body, []byte("\n\n"))
+		output, err := m.result(body)
 		c.finishJob(e[jobHeader], output, err)
 	}
 }

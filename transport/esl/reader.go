@@ -14,6 +14,8 @@ import (
 const (
 	maxHead = 16 << 10
 	maxBody = 64 << 20 // the list of 30,000 channels has about half of that
+	// maxSkipped is the length beyond which a body is taken for wrong framing.
+	maxSkipped = 1 << 30
 	// keptBuffer is the largest buffer that is used again.
 	keptBuffer = 1 << 20
 )
@@ -30,10 +32,15 @@ const (
 
 var errMalformed = errors.New("malformed event socket message")
 
+// ErrTooLong fails a command whose output exceeds the limit of a message.
+var ErrTooLong = errors.New("FreeSWITCH's response is too long")
+
 // message is one frame. Its body is valid until the next read.
 type message struct {
 	contentType, replyText string
 	body                   []byte
+	// cut is true if body is only the start. That has all the headers of an event.
+	cut bool
 }
 
 type reader struct {
@@ -53,7 +60,11 @@ func (r *reader) read() (message, error) {
 		r.body = bytes.Buffer{}
 	}
 	// The buffer grows with the bytes that arrive, not with the announced length.
-	if _, err := io.CopyN(&r.body, r.in, length); err == io.EOF {
+	_, err = io.CopyN(&r.body, r.in, min(length, maxBody))
+	if m.cut = length > maxBody; m.cut && err == nil {
+		_, err = r.in.Discard(int(length - maxBody))
+	}
+	if err == io.EOF {
 		return m, io.ErrUnexpectedEOF
 	} else if err != nil {
 		return m, err
@@ -89,8 +100,8 @@ func (r *reader) readHead() (m message, length int64, err error) {
 		case name == "Reply-Text":
 			m.replyText = value
 		case name == "Content-Length":
-			if length, err = strconv.ParseInt(value, 10, 64); err != nil || length < 0 || length > maxBody {
-				return m, 0, fmt.Errorf("%w: Content-Length %.20q is not between 0 and %d", errMalformed, value, maxBody)
+			if length, err = strconv.ParseInt(value, 10, 64); err != nil || length < 0 || length > maxSkipped {
+				return m, 0, fmt.Errorf("%w: Content-Length %.20q is not between 0 and %d", errMalformed, value, maxSkipped)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -71,4 +72,19 @@ func FuzzReader(f *testing.F) {
 			Unroutable(string(m.body), "101")
 		}
 	})
+}
+
+func TestTooLongOutputFailsOnlyItsCommand(t *testing.T) {
+	head := "Content-Type: api/response\nContent-Length: " + strconv.Itoa(maxBody+1) + "\n\n"
+	r := newReader(io.MultiReader(strings.NewReader(head), bytes.NewReader(make([]byte, maxBody+1)),
+		strings.NewReader("Content-Type: api/response\nContent-Length: 3\n\n+OK")))
+	for _, want := range []error{ErrTooLong, nil} {
+		m, err := r.read()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := m.result(m.body); !errors.Is(err, want) {
+			t.Errorf("the command ends with %v, want %v", err, want)
+		}
+	}
 }

@@ -8,9 +8,9 @@ import (
 
 // Limits on one document. What the protocols' peers send stays far below them.
 const (
-	MaxDepth      = 32    // open elements
-	MaxAttributes = 32    // attributes of one element
-	MaxText       = 16384 // octets of one element's text
+	MaxDepth      = 32      // open elements
+	MaxAttributes = 32      // attributes of one element
+	MaxText       = 1 << 20 // octets of one element's text, which may fill a message of any protocol
 )
 
 // SyntaxError is a document that is not well-formed enough to be read, or that

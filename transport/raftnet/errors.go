@@ -39,8 +39,7 @@ func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Text, e.Code) }
 
 // asError makes what a handler returned an Error.
 func asError(err error) *Error {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
 	return &Error{Code: CodeFailed, Text: err.Error()}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 	"golang.org/x/sync/semaphore"
 )
 
@@ -149,7 +149,7 @@ type Port struct {
 	stats   Stats
 	dialed  map[string]*dialing // connections for calls to other nodes, by address
 	paths   map[string]*path    // in use, by address without the disk
-	notices *crowd.Notices      // of far ends that were refused
+	notices *connlimit.Notices  // of far ends that were refused
 }
 
 // New starts to accept connections on cfg.Listener. Close ends it.
@@ -157,7 +157,7 @@ func New(cfg Config) (*Port, error) {
 	if err := cfg.setDefaults(); err != nil {
 		return nil, err
 	}
-	p := &Port{cfg: cfg, began: time.Now(), callBytes: semaphore.NewWeighted(cfg.MaxCallBytes), dialed: make(map[string]*dialing), notices: crowd.NewNotices(1024)}
+	p := &Port{cfg: cfg, began: time.Now(), callBytes: semaphore.NewWeighted(cfg.MaxCallBytes), dialed: make(map[string]*dialing), notices: connlimit.NewNotices(1024)}
 	p.paths = make(map[string]*path)
 	var err error
 	if p.ids, err = cfg.identify(); err != nil {

@@ -246,7 +246,7 @@ func testRaftOverSockets(t *testing.T, ca *signer) {
 		}
 	}()
 	// The timeouts are too long for a stalled host to depose the leader, so the test starts the election.
-	stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	stand := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
 	if err := members[1].trans.TimeoutNow("n1", raft.ServerAddress(addresses["n1"]), stand, new(raft.TimeoutNowResponse)); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"net"
 	"os"
 
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 )
 
 // Stats counts what happened on a port since it was opened.
@@ -77,4 +77,4 @@ func (p *Port) refuse(c net.Conn, why reason, err error) {
 	}
 }
 
-func farHost(c net.Conn) string { return crowd.Host(c.RemoteAddr().String()) }
+func farHost(c net.Conn) string { return connlimit.Host(c.RemoteAddr().String()) }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/transport/lib/textfile"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 	"github.com/holdline/holdline/transport/raftnet/secret"
-	"github.com/holdline/holdline/transport/textfile"
-	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
 // TLSFiles names a node's certificate, its key and the authority that signed

@@ -88,7 +88,7 @@ func (r running) monitor(t *testing.T, device string) {
 }
 
 func TestRun_OverTCP(t *testing.T) {
-	r := run(t, Options{Options: model.Options{Rate: 50}})
+	r := run(t, Options{Rate: 50})
 	r.monitor(t, "7000")
 	for range 5 { // the traffic comes by itself
 		if got := r.read(t); !strings.Contains(got, "<monitorCrossRefID>1</monitorCrossRefID>") {

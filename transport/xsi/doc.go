@@ -22,8 +22,8 @@
 // its name resolves to meanwhile. An event is acknowledged only by a call of
 // EventChannel.Respond: whoever consumes the event decides when, and whether
 // with 200 or with 500. Client.Subscribe and its neighbours order events,
-// Client.User controls calls. Renewals says when a subscription is half over,
-// Sequences finds gaps. A Throttle withholds requests after a 429 or 503.
+// Client.User controls calls. Renewals says when a subscription is half over.
+// A Throttle withholds requests after a 429 or 503.
 //
 // # What it never does
 //

@@ -60,7 +60,6 @@ const (
 	MaxDepth      = markup.MaxDepth      // open elements
 	MaxElements   = 65536                // elements in each MaxDocument octets of a document
 	MaxAttributes = markup.MaxAttributes // attributes of one element
-	MaxText       = markup.MaxText       // octets of one element's text
 )
 
 // SyntaxError is a document that is not well-formed enough to be read, or that
@@ -71,14 +70,28 @@ type SyntaxError struct {
 	// EventID is the event's if it could be read before the error: such an
 	// event can still be answered, with StatusDropEvent.
 	EventID string
+	// Envelope is the event if the error is in its content or after it, and otherwise nil. Its
+	// Data has only the type: it is an *UnknownEvent.
+	Envelope *SubscriptionEvent
 }
 
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("xsi document at offset %d: %s", e.Offset, e.Reason)
 }
 
-func syntaxError(e *markup.SyntaxError, event string) *SyntaxError {
-	return &SyntaxError{Offset: e.Offset, Reason: e.Reason, EventID: event}
+// syntaxError describes an error in a document. d has the fields before it, and may be nil.
+func syntaxError(e *markup.SyntaxError, d Document) *SyntaxError {
+	bad := &SyntaxError{Offset: e.Offset, Reason: e.Reason}
+	event, ok := d.(*SubscriptionEvent)
+	if !ok {
+		return bad
+	}
+	bad.EventID = event.EventID
+	if event.Data != nil {
+		event.Data = &UnknownEvent{Type: event.Data.EventType()}
+		bad.Envelope = event
+	}
+	return bad
 }
 
 // Decode reads one document. The strings in the result are parts of one copy
@@ -96,7 +109,7 @@ func Decode(doc []byte) (Document, Info, error) {
 	c.scan.Prolog()
 	c.scan.scope()
 	if c.scan.Err != nil {
-		return nil, info, syntaxError(c.scan.Err, "")
+		return nil, info, syntaxError(c.scan.Err, nil)
 	}
 	d := c.root()
 	if _, unknown := d.(*UnknownDocument); unknown {
@@ -105,15 +118,11 @@ func Decode(doc []byte) (Document, Info, error) {
 		c.children(contentOf(d))
 	}
 	c.scan.Epilog()
+	if err := c.scan.Err; err != nil {
+		return nil, info, syntaxError(err, d)
+	}
 	if e, ok := d.(*SubscriptionEvent); ok && e.Data == nil {
 		e.Data = &UnknownEvent{}
-	}
-	if err := c.scan.Err; err != nil {
-		event := ""
-		if e, ok := d.(*SubscriptionEvent); ok {
-			event = e.EventID
-		}
-		return nil, info, syntaxError(err, event)
 	}
 	return d, info, nil
 }

@@ -28,6 +28,10 @@ func kindOfValue(v any) kind {
 // it can be acknowledged like any other.
 type UnknownEvent struct{ Type EventType }
 
+// Unreadable is a type that no server sends. A receiver can give it to an UnknownEvent that takes the place of
+// malformed content.
+const Unreadable EventType = "(unreadable)"
+
 // EventType is the name that it came with, "" if it had none.
 func (e *UnknownEvent) EventType() EventType { return e.Type }
 

@@ -114,3 +114,10 @@ var eventSpellings = map[EventType]EventType{
 	"ACDCallStrandedUnavailableTreatmentCompletedEvent": ACDCallStrandedUnavailableTreatment,
 	"ACDCallStrandedUnavailableTreatmentCompleteEvent":  ACDCallStrandedUnavailableTreatment,
 }
+
+// Further events that the BroadWorks driver recognises by their type.
+const (
+	CallForwardingAlwaysSecondary EventType = "CallForwardingAlwaysSecondaryEvent"
+	RoutePointNewCall             EventType = "RoutePointNewCallEvent"
+	SubscriptionTerminated        EventType = "SubscriptionTerminatedEvent"
+)

@@ -32,7 +32,7 @@ type kind map[string]rule
 // kindOf reads names with their marks, separated by blanks.
 func kindOf(children string) kind {
 	k := kind{}
-	for _, c := range strings.Fields(children) {
+	for c := range strings.FieldsSeq(children) {
 		name, r := cutRule(c)
 		k[name] = r
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/holdline/holdline/transport/markup"
 )
 
 const ns = `xmlns="http://schema.broadsoft.com/xsi"`
@@ -166,7 +167,7 @@ func TestDecode_RefusesWhatItCantRead(t *testing.T) {
 		{"too deep", deep, "elements are nested too deeply"},
 		{"too deep inside", `<Channel><b>` + deep, "elements are nested too deeply"},
 		{"too many elements", `<Calls>` + strings.Repeat("<a/>", MaxElements), "the document has too many elements"},
-		{"too long a text", `<Channel><channelId>` + strings.Repeat("a", MaxText+1) + `</channelId></Channel>`, "text content is too long"},
+		{"too long a text", `<Channel><channelId>` + strings.Repeat("a", markup.MaxText+1) + `</channelId></Channel>`, "text content is too long"},
 		{"too many attributes", `<Channel` + strings.Repeat(` a="1"`, MaxAttributes+1) + `/>`, "an element has too many attributes"},
 		{"too many namespaces", `<Channel` + strings.Repeat(` xmlns:a="1"`, maxBindings+1) + `/>`, "too many namespaces are declared"},
 	} {

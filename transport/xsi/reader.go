@@ -16,6 +16,9 @@ const MaxDocument = 1 << 20
 
 const emptyReads = 100 // in a row are taken
 
+// skippedLimits is the multiple of the limit beyond which a document is taken to have no end.
+const skippedLimits = 64
+
 // ErrDocumentTooLarge means that a document goes beyond the limit.
 var ErrDocumentTooLarge = errors.New("xsi document is too large")
 
@@ -41,30 +44,49 @@ func NewReader(src io.Reader, limit int) *Reader {
 }
 
 // Next returns the next document, with the XML declaration and comments before
-// it. It is good until the call after. The error is io.EOF if the stream ends
-// between two documents, io.ErrUnexpectedEOF if it ends in one, a *SyntaxError
-// for what is no XML, ErrDocumentTooLarge, or what src returned. After an error
-// there is no way to find the start of the next document: Next goes on
-// returning it.
+// it. It is good until the call after. For a document beyond the limit, Next returns
+// its start with ErrDocumentTooLarge, and can then read the next one.
+//
+// Any error without a document is final. It is io.EOF if the stream ends between two
+// documents, io.ErrUnexpectedEOF if it ends in one, a *SyntaxError for what is no XML,
+// ErrDocumentTooLarge for a document that seems to have no end, or what src returned.
 func (r *Reader) Next() ([]byte, error) {
-	for r.err == nil {
-		r.skipBlank()
-		end, err := r.cut.scan(r.buf[r.start:])
+	var head []byte // of a document beyond the limit
+	for skipped := 0; r.err == nil; {
+		if head == nil {
+			r.skipBlank()
+		}
+		doc := r.buf[r.start:]
+		end, err := r.cut.scan(doc)
+		if head == nil && (end > r.limit || end == 0 && len(doc) > r.limit) {
+			head = bytes.Clone(doc[:r.limit])
+		}
 		switch {
 		case err != nil:
 			r.err = err
-		case end > 0 && end <= r.limit:
-			doc := r.buf[r.start : r.start+end]
+		case end > 0:
 			r.start += end
 			r.cut = cutter{}
-			return doc, nil
-		case end > r.limit || len(r.buf)-r.start > r.limit:
-			r.err = fmt.Errorf("%w: more than %d bytes", ErrDocumentTooLarge, r.limit)
+			if head != nil {
+				return head, r.tooLarge()
+			}
+			return doc[:end], nil
+		case skipped/skippedLimits > r.limit:
+			r.err = r.tooLarge()
+		case head != nil:
+			rest := r.cut.shrink(doc)
+			skipped += len(doc) - len(rest)
+			r.buf = r.buf[:r.start+len(rest)]
+			r.fill()
 		default:
 			r.fill()
 		}
 	}
 	return nil, r.err
+}
+
+func (r *Reader) tooLarge() error {
+	return fmt.Errorf("%w: more than %d bytes", ErrDocumentTooLarge, r.limit)
 }
 
 // skipBlank drops the white space between two documents, of which there may be
@@ -154,6 +176,20 @@ func (c *cutter) scan(doc []byte) (end int, err error) {
 		}
 	}
 	return 0, nil
+}
+
+// shrink removes from doc, in place, the scanned bytes that the cutter no longer needs. It needs only
+// both ends of the construct at hand.
+func (c *cutter) shrink(doc []byte) []byte {
+	const kept = len("<![CDATA[")
+	if c.in == inText {
+		c.from = c.pos - 1 // one byte shows that the document has begun
+	}
+	first := doc[c.from:min(c.from+kept, c.pos)]
+	resume := max(c.from+kept, c.pos-kept)
+	rest := append(append(doc[:0], first...), doc[min(resume, c.pos):]...)
+	c.from, c.pos = 0, c.pos-(len(doc)-len(rest))
+	return rest
 }
 
 // text looks for the next markup.

@@ -104,9 +104,8 @@ func TestReader_Errors(t *testing.T) {
 		{"ends in CDATA", "<a><![CDATA[</a>", io.EOF, io.ErrUnexpectedEOF, 0},
 		{"ends in a comment", "<a><!-- </a>", io.EOF, io.ErrUnexpectedEOF, 0},
 		{"breaks", "<a/><b>", broken, broken, 1},
-		{"too large", "<a/><b>" + strings.Repeat("x", 100) + "</b>", io.EOF, ErrDocumentTooLarge, 1},
-		{"too large without an end", "<a/><b>" + strings.Repeat("x", 10000), io.EOF, ErrDocumentTooLarge, 1},
-		{"a comment without an end", "<!-- " + strings.Repeat("x", 10000), io.EOF, ErrDocumentTooLarge, 0},
+		{"too large without an end", "<a/><b>" + strings.Repeat("x", 20000), io.EOF, ErrDocumentTooLarge, 1},
+		{"a comment without an end", "<!-- " + strings.Repeat("x", 20000), io.EOF, ErrDocumentTooLarge, 0},
 	} {
 		docs, err := readAll(&cutReader{[][]byte{[]byte(c.stream)}, c.end}, 64)
 		if !errors.Is(err, c.want) || len(docs) != c.docs {
@@ -156,5 +155,23 @@ func TestReader_BufferStaysSmall(t *testing.T) {
 	}
 	if n != 200 || cap(r.buf) > 16384 {
 		t.Errorf("%d documents, buffer of %d octets", n, cap(r.buf))
+	}
+}
+
+func TestReader_SkipsTooLargeADocument(t *testing.T) {
+	filler := strings.Repeat("x-]> ", 60)
+	for _, large := range []string{
+		"<b>" + filler + "</b>", "<b a='" + filler + "'/>", "<b><![CDATA[" + filler + "</b>]]></b>", "<!--" + filler + "--><b/>",
+		"<b>" + strings.Repeat("<c>1</c><d/>", 40) + "</b>", "<?p " + filler + "?> <b/>",
+	} {
+		for _, pieces := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.HalfReader} {
+			r := NewReader(pieces(strings.NewReader(large+"<next/>")), 64)
+			if head, err := r.Next(); string(head) != large[:64] || !errors.Is(err, ErrDocumentTooLarge) {
+				t.Errorf("%.20s: %q, %v", large, head, err)
+			}
+			if doc, err := r.Next(); string(doc) != "<next/>" || err != nil {
+				t.Errorf("after %.20s: %q, %v", large, doc, err)
+			}
+		}
 	}
 }

@@ -82,7 +82,7 @@ func (e *EventChannel) read(fail context.CancelCauseFunc, deliver func(Delivery)
 		switch {
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 			return fmt.Errorf("%w: %w", ErrStreamEnded, err)
-		case err != nil:
+		case err != nil && doc == nil: // the start of a document that is too large decodes as a malformed one
 			return err
 		}
 		e.server.opt.Trace(false, "", doc)

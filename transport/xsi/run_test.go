@@ -294,7 +294,6 @@ func TestRun_Ends(t *testing.T) {
 		{"it ends within a document", func(x *xsp, _ *channel) { x.tell("<a>"); close(x.stream().send) }, ErrStreamEnded},
 		{"the server dies", func(x *xsp, _ *channel) { x.server.Close() }, ErrStreamEnded},
 		{"the context ends", func(_ *xsp, ch *channel) { ch.cancel() }, context.Canceled},
-		{"too large a document", func(x *xsp, _ *channel) { x.tell("<a>" + strings.Repeat("x", MaxDocument)) }, ErrDocumentTooLarge},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withRig(t, func(t *testing.T, r *rig) {
@@ -334,6 +333,21 @@ func TestRun_DeliversWhatItCantRead(t *testing.T) {
 			samples(t)["ev-HookStatusEvent-on-hook"], &UnknownDocument{Name: "Novelty"}, &ErrorEvent{ErrorCode: 7, ErrorMessage: "m"},
 		}); diff != "" {
 			t.Error(diff)
+		}
+	})
+}
+
+func TestRun_DeliversTheEnvelopeOfTooLargeAnEvent(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		x := r.serve("xsp:80")
+		ch := r.open(r.client("http://xsp"))
+		x.tell(envelope("", `<xsi:eventData><a>`+strings.Repeat("x", 2*MaxDocument)+`</a></xsi:eventData>`), `<Novelty/>`)
+		got := ch.take()
+		if len(got) != 2 || got[1].Err != nil {
+			t.Fatalf("%d deliveries", len(got))
+		}
+		if bad, ok := errors.AsType[*SyntaxError](got[0].Err); !ok || bad.Envelope == nil || bad.Envelope.SubscriptionID == "" {
+			t.Errorf("the event has the error %#v", got[0].Err)
 		}
 	})
 }

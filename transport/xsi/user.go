@@ -64,6 +64,11 @@ func (u User) BargeIn(ctx context.Context, address string) (*CallStartInfo, erro
 	return u.begin(ctx, "/DirectedCallPickupBargeIn", address)
 }
 
+// SilentMonitor listens in on the call at an address.
+func (u User) SilentMonitor(ctx context.Context, address string) (*CallStartInfo, error) {
+	return u.begin(ctx, "/SilentMonitor", address)
+}
+
 // Talk answers a call that has AllowAnswer, or retrieves one that has
 // AllowRetrieve.
 func (u User) Talk(ctx context.Context, callID string) error { return u.setState(ctx, callID, "Talk") }

@@ -43,8 +43,6 @@ func TestUser_Actions(t *testing.T) {
 		begun("dial", "POST "+callsBase+"/new?address=200", func(ctx context.Context, u User) (*CallStartInfo, error) {
 			return u.Dial(ctx, DialRequest{Address: "200"})
 		}),
-		{"coach (§3.5.4.7.1)", func(ctx context.Context, c *Client) (any, error) { return nil, c.User(agent100).CoachAgent(ctx, "200") },
-			"POST " + callsBase + "/CoachAgent?address=200\n", 201, string(s["actions-callstartinfo"]), nil},
 		told("talk", "PUT "+call+"/Talk", func(ctx context.Context, u User) error { return u.Talk(ctx, id) }),
 		told("hold", "PUT "+call+"/Hold", func(ctx context.Context, u User) error { return u.Hold(ctx, id) }),
 		told("reconnect", "PUT "+call+"/Reconnect", func(ctx context.Context, u User) error { return u.Reconnect(ctx, id) }),

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/tserver"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/traffic/tserver"
 )
 
 // In a blip, a host loses all packets for a moment. Its process and its connections survive.

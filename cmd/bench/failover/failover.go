@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/measure"
 	"github.com/holdline/holdline/cmd/bench/peers"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // Scenario is a way for a leader to go.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 	"go.uber.org/goleak"
 )
 

@@ -8,10 +8,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/loadswitch"
-	"github.com/holdline/holdline/cmd/bench/tserver"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/traffic/loadswitch"
+	"github.com/holdline/holdline/cmd/bench/traffic/tserver"
 )
 
 // holdlineStage is a cluster with its switch under load and two clients: one

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdline/holdline/cmd/bench/machine"
-	"github.com/holdline/holdline/cmd/bench/report"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
+	"github.com/holdline/holdline/cmd/bench/rig/report"
 )
 
 // Report is all that one run brought: the JSON of it.

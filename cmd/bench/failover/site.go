@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 

@@ -12,8 +12,9 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/daemon"
+	"github.com/holdline/holdline/linkd/daemon/host"
 )
 
 func main() {
@@ -37,5 +38,5 @@ func run(file, address string) error {
 	profiles := &http.Server{Addr: address}
 	go func() { _ = profiles.ListenAndServe() }() // ends with the process
 	logger := hclog.New(&hclog.LoggerOptions{Name: c.Node.ID, Level: hclog.LevelFromString(c.Node.LogLevel), Output: os.Stderr})
-	return linkd.Run(ctx, c, logger, linkd.Reload{}, linkd.Faults{})
+	return daemon.RunProcess(ctx, daemon.Options{Host: host.System(), Config: c, Logger: logger})
 }

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/wire"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/traffic/wire"
 )
 
 // Closed has so many calls in parallel: each has one event on its way at any

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/relay"
-	"github.com/holdline/holdline/cmd/bench/wire"
+	"github.com/holdline/holdline/cmd/bench/peers/relay"
+	"github.com/holdline/holdline/cmd/bench/traffic/wire"
 	"go.uber.org/goleak"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/wire"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/traffic/wire"
 )
 
 // OpenFigures are what was seen under a steady rate.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/process"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/process"
 )
 
 // Options say where to run a peer.
@@ -39,6 +39,7 @@ type node struct {
 
 	// Guarded by the cluster's mutex.
 	up, leading bool
+	address     string                    // of a relay, for the T-Server
 	last        report                    // other than of its role
 	said        uint64                    // reports so far
 	committed   func(begun, at time.Time) // told of each commit
@@ -63,14 +64,9 @@ func start(ctx context.Context, kind string, o Options) (_ *cluster, err error) 
 		if err := os.MkdirAll(n.Dir, 0o700); err != nil {
 			return nil, err
 		}
-		config, err := json.Marshal(n.NodeConfig)
-		if err != nil {
+		if err := n.prepare(o); err != nil {
 			return nil, err
 		}
-		n.Process = process.New(process.Spec{
-			Name: kind + " " + n.Name, Program: o.Self, Args: []string{"node", string(config)}, Host: n.host,
-			Log: filepath.Join(o.Dir, n.Name+".log"), Out: n.hear, Pipe: true,
-		})
 	}
 	defer func() {
 		if err != nil {
@@ -89,6 +85,19 @@ func start(ctx context.Context, kind string, o Options) (_ *cluster, err error) 
 		}
 	}
 	return c, nil
+}
+
+// prepare gives the node a process, which is not started yet.
+func (n *node) prepare(o Options) error {
+	config, err := json.Marshal(n.NodeConfig)
+	if err != nil {
+		return err
+	}
+	n.Process = process.New(process.Spec{
+		Name: n.Kind + " " + n.Name, Program: o.Self, Args: []string{"node", string(config)}, Host: n.host,
+		Log: filepath.Join(o.Dir, n.Name+".log"), Out: n.hear, Pipe: true,
+	})
+	return nil
 }
 
 // start starts the node's process, or starts it again.
@@ -110,7 +119,7 @@ func (n *node) hear(line []byte) {
 	defer n.c.mu.Unlock()
 	switch r.Said {
 	case "up":
-		n.up = true
+		n.up, n.address = true, r.Address
 	case "leading", "following":
 		n.leading = r.Said == "leading"
 	case "committed":

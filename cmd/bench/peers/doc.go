@@ -3,7 +3,7 @@
 // else that Holdline puts on top of it; etcd; NATS JetStream. A node process is
 // this program again, see Node; a driver starts the nodes and loads them.
 //
-// Two of them also stand where Holdline does, with a relay between the load switch and the
+// Two of them also stand where Holdline does, with a relay's process between the load switch and the
 // T-Server: what a user would build instead.
 //
 // Every peer is loaded in the way that is best for it: Raft from inside its

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
@@ -16,7 +16,10 @@ type etcdRunning struct {
 	*cluster
 	client *clientv3.Client // of the leader
 	batch  int
+	leader *node
 }
+
+func (e *etcdRunning) leading() *node { return e.leader }
 
 func startEtcd(batch int) func(context.Context, Options) (Running, error) {
 	return func(ctx context.Context, o Options) (Running, error) {
@@ -28,7 +31,7 @@ func startEtcd(batch int) func(context.Context, Options) (Running, error) {
 		if err == nil {
 			var client *clientv3.Client
 			if client, err = etcdClient(leader.Serve); err == nil {
-				return &etcdRunning{c, client, batch}, nil
+				return &etcdRunning{c, client, batch, leader}, nil
 			}
 		}
 		c.Close()

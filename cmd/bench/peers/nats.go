@@ -6,16 +6,26 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
 
 type natsRunning struct {
 	*cluster
-	conn *nats.Conn // to the stream's leader
-	js   jetstream.JetStream
+	conn   *nats.Conn // to the stream's leader
+	js     jetstream.JetStream
+	leader int // its index in nodes
 }
+
+// pids lists the stream's leader first, as the report expects.
+func (r *natsRunning) pids() []int {
+	pids := r.cluster.pids()
+	pids[0], pids[r.leader] = pids[r.leader], pids[0]
+	return pids
+}
+
+func (r *natsRunning) leading() *node { return r.nodes[r.leader] }
 
 func startNATS(ctx context.Context, o Options) (Running, error) {
 	c, err := start(ctx, "nats", o)
@@ -55,8 +65,9 @@ func (r *natsRunning) open(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("query the stream: %w", err)
 		}
-		for _, n := range r.nodes {
+		for i, n := range r.nodes {
 			if info.Cluster != nil && info.Cluster.Leader == n.Name && len(info.Cluster.Replicas) == 2 {
+				r.leader = i
 				r.conn.Close()
 				return r.connect(n.Serve)
 			}

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // Payload is the length of an event of the peers, in octets.
@@ -21,6 +21,7 @@ type NodeConfig struct {
 	Dir   string
 	Raft  map[string]string // by name: where the nodes speak to each other, host:port
 	Serve string            // where clients connect, host:port; none for raft
+	Relay *RelayConfig      // unless nil, the process is a relay, and a client of Serve
 }
 
 // Node runs a node until its standard input ends or ctx does.
@@ -28,6 +29,9 @@ func Node(config string) error {
 	var c NodeConfig
 	if err := json.Unmarshal([]byte(config), &c); err != nil {
 		return fmt.Errorf("read the node's configuration: %w", err)
+	}
+	if c.Relay != nil {
+		return relayNode(c)
 	}
 	switch c.Kind {
 	case "raft":
@@ -54,6 +58,7 @@ type order struct {
 // report is one line from a node.
 type report struct {
 	Said    string           // up, leading, following, begun, loaded, committed, index, failed
+	Address string           `json:",omitempty"` // of a relay that is up
 	Error   string           `json:",omitempty"`
 	Events  int              `json:",omitempty"`
 	Seconds float64          `json:",omitempty"` // of a load, or that a commit took

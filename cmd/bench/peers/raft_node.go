@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/linkd/cluster/store"
 )
 
 // nothing is a state machine without a state.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // window takes the times of events in the part of a run that counts.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/cmd/bench/load"
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // FeltOptions say under which load to look at what users feel.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/cmd/bench/load"
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/report"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/report"
 )
 
 // lightRate is in events per second. At this rate, no later entry carries the news of a commit to a follower.

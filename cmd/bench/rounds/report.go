@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/machine"
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/report"
+	"github.com/holdline/holdline/cmd/bench/rig/machine"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/report"
 )
 
 // Report is all that one run brought: the JSON of it.
@@ -94,7 +94,7 @@ func (r *Report) Tables() []*report.Table {
 	if len(r.Ratios) > 0 {
 		out = append(out, r.ratios())
 	}
-	if len(r.Logs) > 0 {
+	if slices.ContainsFunc(r.Series, hasLeaderFirst) {
 		out = append(out, r.cpu())
 	}
 	if r.Light != nil {
@@ -161,18 +161,25 @@ func (r *Report) figures() *report.Table {
 	return t
 }
 
+// hasLeaderFirst reports whether a series is of a CSTA relay whose first measured process is the leader.
+func hasLeaderFirst(s Series) bool { return s.Subject == Holdline || s.Subject == "nats-relay" }
+
 func (r *Report) cpu() *report.Table {
-	t := &report.Table{Title: "Holdline's CPU time per event, in µs", Head: []string{"in flight", "leader", "follower", "follower"}}
-	for _, n := range r.loads() {
-		row := []string{fmt.Sprint(n)}
-		for node := range t.Head[1:] {
-			var perEvent []float64
-			for _, f := range r.of(Holdline, n).Rounds {
-				perEvent = append(perEvent, measure.Ratio(1e6*f.CPU.NodeSeconds[node], float64(f.Events)))
-			}
-			row = append(row, report.Number(measure.Median(perEvent)))
+	t := &report.Table{
+		Title: "Each node's CPU time per event, in µs", Head: []string{"subject", "in flight", "leader", "follower", "follower", "relay", "leader and relay", "all"},
+		Notes: []string{"Holdline's nodes include the link and the client's connection. The NATS relay has those in a process of its own. The switch and the client are not counted."},
+	}
+	for _, s := range r.Series {
+		if !hasLeaderFirst(s) {
+			continue
 		}
-		t.Row(row...)
+		row := []string{s.Title, fmt.Sprint(s.Parallel)}
+		all := 0.0
+		for _, micros := range s.NodeMicros {
+			row, all = append(row, report.Number(micros)), all+micros
+		}
+		leader, relay := s.NodeMicros[0], s.NodeMicros[3]
+		t.Row(append(row, report.Number(leader+relay), report.Number(all))...)
 	}
 	return t
 }

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/hosts"
 	"github.com/holdline/holdline/cmd/bench/load"
-	"github.com/holdline/holdline/cmd/bench/measure"
 	"github.com/holdline/holdline/cmd/bench/peers"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // Holdline is the name of the subject that the others are held against.
@@ -49,6 +49,9 @@ type Series struct {
 	P50       float64 `json:"p50_ms"`
 	P99       float64 `json:"p99_ms"`
 	Disturbed bool    `json:"disturbed"` // other work took more than was allowed in most rounds
+	// NodeMicros is each node's CPU time per event. Holdline and NATS list their leader first. The
+	// fourth is a relay's own process, or 0.
+	NodeMicros [4]float64 `json:"node_cpu_us_per_event"`
 }
 
 // Subjects are the names of all subjects, Holdline first.
@@ -183,6 +186,13 @@ func (o Options) measured(ctx context.Context, s running, parallel int) (best me
 
 // settle takes the medians.
 func (s *Series) settle(limit float64) {
+	for node := range s.NodeMicros {
+		var perEvent []float64
+		for _, f := range s.Rounds {
+			perEvent = append(perEvent, measure.Ratio(1e6*f.CPU.NodeSeconds[node], float64(f.Events)))
+		}
+		s.NodeMicros[node] = measure.Median(perEvent)
+	}
 	var rates, p50, p99 []float64
 	disturbed := 0
 	for _, f := range s.Rounds {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/cmd/bench/load"
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // scripted gives figures that were written before.
@@ -23,7 +23,7 @@ func (s *scripted) Load(context.Context, int, time.Duration, time.Duration) (mea
 func (s *scripted) Close() {}
 
 func figures(rate, p50, others float64) measure.Figures {
-	return measure.Figures{Events: int(rate), PerSecond: rate, Latency: measure.Summary{P50: measure.MS(p50), P99: measure.MS(10 * p50)}, CPU: measure.Used{Others: others}}
+	return measure.Figures{Events: int(rate), PerSecond: rate, Latency: measure.Summary{P50: measure.MS(p50), P99: measure.MS(10 * p50)}, CPU: measure.Used{Others: others, NodeSeconds: [4]float64{0.72, 0.36, 0.18, 0.09}}}
 }
 
 func TestADisturbedMeasurementIsMadeAgain(t *testing.T) {
@@ -103,6 +103,8 @@ func TestReport(t *testing.T) {
 	}
 	for _, line := range []string{
 		"| Holdline | 900 | 1.20 | 12 | 24000 ~ | 40 | 400 |",
+		"| Holdline | 1024 | 30 | 15 | 7.50 |",
+		"| a relay that keeps events in NATS JetStream | 1024 | 40 | 20 | 10 | 5 | 45 | 75 |",
 		"| etcd, one put per event | 1.12 × | 1 × | 1 × | 6 × | 0.20 × | 0.20 × |",
 	} {
 		if squeeze(line) == "" || !strings.Contains(squeeze(text.String()), squeeze(line)) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // crash is one kill of the leader.

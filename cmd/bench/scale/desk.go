@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/centre"
-	"github.com/holdline/holdline/cmd/bench/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/traffic/centre"
 	"github.com/holdline/holdline/transport/ged188"
 )
 

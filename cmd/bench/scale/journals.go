@@ -1,13 +1,14 @@
 package scale
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/cmd/bench/centre"
-	"github.com/holdline/holdline/cmd/bench/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/traffic/centre"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
@@ -22,24 +23,35 @@ const (
 
 // restoreCalls fills each journal with ended calls, which traffic would take most of an hour to do.
 func (r *rig) restoreCalls(ctx context.Context, leader *holdline.Node) error {
-	id := uint64(len(r.switches) * journalRows)
+	id := uint64(len(r.switches) * r.ended)
 	for i := range r.switches {
-		for range journalRows / restoreRows { // newest first, as in a backup
-			part := &fsmpb.Restore{Switch: fmt.Sprint("pbx", i)}
-			id -= restoreRows
-			for n := range uint64(restoreRows) {
-				part.Calls = append(part.Calls, r.pastCall(id+n+1))
+		for left := r.ended; left > 0; left -= restoreRows { // newest first, as in a backup
+			part, rows := &fsmpb.Restore{Switch: fmt.Sprint("pbx", i)}, uint64(min(left, restoreRows))
+			id -= rows
+			for n := range rows {
+				call, err := r.pastCall(id + n + 1).MarshalVT()
+				if err != nil {
+					return err
+				}
+				part.Calls = append(part.Calls, call)
 			}
 			data, err := proto.Marshal(part)
 			if err != nil {
 				return err
 			}
-			restored, err := leader.Backups().Restore(ctx, connect.NewRequest(&apipb.RestoreRequest{Data: data}))
-			if err != nil {
+			var restored *connect.Response[apipb.RestoreResponse]
+			timedOut := r.await(ctx, func() (missing string) { // a busy machine can delay a commit, and a restore can be repeated
+				restored, err = leader.Backups().Restore(ctx, connect.NewRequest(&apipb.RestoreRequest{Data: data}))
+				if connect.CodeOf(err) == connect.CodeUnavailable {
+					return err.Error()
+				}
+				return ""
+			})
+			if err := cmp.Or(timedOut, err); err != nil {
 				return err
 			}
-			if restored.Msg.Calls != restoreRows {
-				return fmt.Errorf("switch %s kept %d of %d calls", part.Switch, restored.Msg.Calls, restoreRows)
+			if uint64(restored.Msg.Calls) != rows {
+				return fmt.Errorf("switch %s kept %d of %d calls", part.Switch, restored.Msg.Calls, rows)
 			}
 		}
 	}

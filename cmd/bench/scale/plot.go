@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 )
 
 // Plot draws the failover time of the runs with several switches against their size, as SVG.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/report"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/report"
 )
 
 // The names of the runs.

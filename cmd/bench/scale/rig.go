@@ -4,14 +4,15 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/cmd/bench/centre"
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/traffic/centre"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -19,10 +20,12 @@ import (
 type rig struct {
 	Options
 	size     Size
+	alone    bool // the cluster is one node, with one T-Server for each switch
+	ended    int  // calls in each journal at the start
 	began    time.Time
 	cluster  *holdline.Cluster
 	switches []*centre.Switch
-	tServers []*tServer // two for each switch
+	tServers []*tServer // two for each switch, unless alone
 	desks    []*desk
 	stop     context.CancelFunc
 	clients  sync.WaitGroup
@@ -76,13 +79,19 @@ func (r *rig) start(ctx context.Context) (err error) {
 		sw := centre.Start(l, centre.Options{Agents: size.Agents / size.Switches, Idle: size.Idle / size.Switches, Rate: size.Rate / float64(size.Switches), Desks: desks, Began: r.began, Seed: uint64(i)})
 		a, b := newTServer(i*listeners, sw.Devices(), r.began), newTServer(i*listeners+1, sw.Devices(), r.began)
 		a.peer, b.peer, a.say, b.say = b, a, r.Say, r.Say
-		r.switches, r.tServers = append(r.switches, sw), append(r.tServers, a, b)
+		r.switches, r.tServers = append(r.switches, sw), append(r.tServers, a)
+		if !r.alone {
+			r.tServers = append(r.tServers, b)
+		}
 		for slot := range desks {
 			r.desks = append(r.desks, &desk{sw: sw, slot: slot, port: i*listeners + 2})
 		}
 	}
 	nodes := 3
-	if size.Edge {
+	switch {
+	case r.alone:
+		nodes = 1
+	case size.Edge:
 		nodes++
 	}
 	r.cluster, err = holdline.Start(ctx, holdline.Options{
@@ -100,11 +109,10 @@ func (r *rig) start(ctx context.Context) (err error) {
 			return fmt.Errorf("fill the journals: %w", err)
 		}
 	}
-	follower := r.cluster.Nodes[0]
-	if follower == leader {
-		follower = r.cluster.Nodes[1]
+	serving, first := r.cluster.Nodes, []*holdline.Node{leader}
+	if i := slices.IndexFunc(serving, func(n *holdline.Node) bool { return n != leader }); i >= 0 {
+		first = append(first, serving[i])
 	}
-	serving, first := r.cluster.Nodes, []*holdline.Node{leader, follower}
 	if size.Edge {
 		serving = []*holdline.Node{r.cluster.Edge}
 		first = serving
@@ -228,10 +236,10 @@ func (r *rig) settled(ctx context.Context, verified bool) (leader *holdline.Node
 // reattached returns when the last T-Server had all its monitors.
 func (r *rig) reattached(ctx context.Context) (last time.Time, err error) {
 	err = r.await(ctx, func() string {
-		for i, t := range r.tServers {
+		for _, t := range r.tServers {
 			var ready time.Time
 			if t.locked(func() { ready = t.ready }); ready.IsZero() {
-				return fmt.Sprintf("a T-Server of switch %d lacks monitors", i/2)
+				return fmt.Sprintf("a T-Server of switch %d lacks monitors", t.port/listeners)
 			}
 			if ready.After(last) {
 				last = ready

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -48,7 +48,7 @@ const profileLength = 30 * time.Second
 
 // Run measures one size.
 func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
-	r := &rig{Options: o, size: size}
+	r := &rig{Options: o, size: size, ended: journalRows}
 	defer r.close()
 	res.Size = size
 	if err := r.start(ctx); err != nil {
@@ -74,8 +74,7 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 		}
 	}
 	if r.Profiles != "" {
-		err := r.cluster.TakeProfiles(ctx, leader, "profile", profileLength, filepath.Join(r.Profiles, "profile-"+size.Name))
-		if err != nil {
+		if err := r.profile(ctx, leader); err != nil {
 			return res, err
 		}
 	}
@@ -96,10 +95,22 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 	return res, r.check(ctx, term, &res)
 }
 
+// profile takes each node's CPU profile. With journals it begins when a node begins a Raft snapshot.
+func (r *rig) profile(ctx context.Context, leader *holdline.Node) error {
+	if r.size.Journals {
+		r.Say("%s: waiting for a Raft snapshot", r.size.Name)
+		if err := awaitSnapshot(ctx, r.cluster); err != nil {
+			return err
+		}
+	}
+	return r.cluster.TakeProfiles(ctx, leader, "profile", profileLength, filepath.Join(r.Profiles, "profile-"+r.size.Name))
+}
+
 // memoryEvery is the time between two samples of the nodes' memory.
 const memoryEvery = 5 * time.Second
 
-// steadySnapshots is how many Raft snapshots each node writes at least, in the steady period of a run with journals.
+// steadySnapshots is how many Raft snapshots each node writes at least, in the steady period of a run with
+// journals and without profiles.
 const steadySnapshots = 2
 
 // steady measures CPU, memory and latency without faults.
@@ -124,11 +135,12 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 	index, written := status(ctx, leader).GetApplied().GetIndex(), measure.WrittenBytes(leader.PID())
 	began, cpu := time.Now(), measure.StartCPU(pids)
 	snapshots := countSnapshots(r.cluster)
-	for time.Since(began) < r.size.Steady || r.size.Journals && res.Snapshots < steadySnapshots {
+	awaitsSnapshots := r.size.Journals && r.Profiles == ""
+	for time.Since(began) < r.size.Steady || awaitsSnapshots && res.Snapshots < steadySnapshots {
 		if err := sleep(ctx, min(r.size.Steady, memoryEvery)); err != nil {
 			return err
 		}
-		res.Snapshots = snapshots.fewest()
+		res.Snapshots = slices.Min(snapshots.counts())
 		most := 0
 		for _, pid := range pids {
 			most = max(most, measure.ResidentMiB(pid))

@@ -1,12 +1,14 @@
 package scale
 
 import (
+	"context"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
 )
 
 // snapshotCount counts the Raft snapshots that nodes complete.
@@ -26,12 +28,12 @@ func countSnapshots(c *holdline.Cluster) *snapshotCount {
 	return s
 }
 
-// fewest returns the lowest count of any node. Nodes delete old snapshots, so call it every few seconds.
-func (s *snapshotCount) fewest() int {
+// counts returns each node's count. Nodes delete old snapshots, so call it at least every minute.
+func (s *snapshotCount) counts() []int {
 	for n := range s.byNode {
 		s.byNode[n] += s.findNew(n)
 	}
-	return slices.Min(slices.Collect(maps.Values(s.byNode)))
+	return slices.Collect(maps.Values(s.byNode))
 }
 
 func (s *snapshotCount) findNew(n *holdline.Node) (found int) {
@@ -45,4 +47,26 @@ func (s *snapshotCount) findNew(n *holdline.Node) (found int) {
 		}
 	}
 	return found
+}
+
+// awaitSnapshot returns when a node has begun a Raft snapshot since the call.
+func awaitSnapshot(ctx context.Context, c *holdline.Cluster) error {
+	earlier := unfinishedSnapshots(c)
+	isNew := func(path string) bool { return !slices.Contains(earlier, path) }
+	for !slices.ContainsFunc(unfinishedSnapshots(c), isNew) {
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func unfinishedSnapshots(c *holdline.Cluster) (paths []string) {
+	for _, n := range c.Nodes {
+		found, _ := filepath.Glob(filepath.Join(n.Data, "snapshots", "*.tmp")) // the pattern is valid
+		paths = append(paths, found...)
+	}
+	return paths
 }

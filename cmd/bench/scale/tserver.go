@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/centre"
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/measure"
-	"github.com/holdline/holdline/cmd/bench/tserver"
-	"github.com/holdline/holdline/cmd/bench/wire"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/traffic/centre"
+	"github.com/holdline/holdline/cmd/bench/traffic/tserver"
+	"github.com/holdline/holdline/cmd/bench/traffic/wire"
 )
 
 // tServer monitors every device of one switch, and checks what it receives.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/process"
-	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/process"
+	"github.com/holdline/holdline/linkd/testkit/fakeclient/tserver"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )

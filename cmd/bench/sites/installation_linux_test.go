@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/process"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/rig/process"
 )
 
 // installation is a cluster that runs the files of linkd init, and is operated with linkctl.

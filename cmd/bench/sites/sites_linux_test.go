@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/cmd/bench/holdline"
-	"github.com/holdline/holdline/cmd/bench/hosts"
-	"github.com/holdline/holdline/cmd/bench/loadswitch"
-	"github.com/holdline/holdline/cmd/bench/tserver"
+	"github.com/holdline/holdline/cmd/bench/rig/holdline"
+	"github.com/holdline/holdline/cmd/bench/rig/hosts"
+	"github.com/holdline/holdline/cmd/bench/traffic/loadswitch"
+	"github.com/holdline/holdline/cmd/bench/traffic/tserver"
 )
 
 const (

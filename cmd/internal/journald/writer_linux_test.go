@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd/logbook"
+	"github.com/holdline/holdline/linkd/operator/logbook"
 )
 
 func TestOnlyLinesForTheJournalHavePriorities(t *testing.T) {

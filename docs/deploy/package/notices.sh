@@ -28,8 +28,8 @@ $modules
 END
 # Some distributions move Go's licence. golang.org/x/sys has the same text.
 section "Go $(go env GOVERSION)" "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE"
-section "uPlot, in the web UI" linkd/page/files/uplot.LICENSE
-section "Idiomorph, in the web UI" linkd/page/files/idiomorph.LICENSE
+section "uPlot, in the web UI" linkd/operator/webui/files/uplot.LICENSE
+section "Idiomorph, in the web UI" linkd/operator/webui/files/idiomorph.LICENSE
 cd "$work/saved"
 find . -type f | grep -iE '/((un)?licen[cs]e|copying|notice)[^/]*$' | sort | while read -r file; do
 	section "${file#./}" "$file"

@@ -20,8 +20,6 @@ stage() {
 }
 stage docs/example
 stage README.md
-# No link leads to a page that has moved, but older nodes still name it during an upgrade.
-for page in docs/*/*.md; do stage "$page"; done
 
 # A man page is one program's part of the command-line reference.
 man_page() {

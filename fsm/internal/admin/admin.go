@@ -2,13 +2,13 @@ package admin
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
-	"github.com/holdline/holdline/fsm/internal/requests"
-	"github.com/holdline/holdline/fsm/internal/sessions"
-	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/streams"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
+	"github.com/holdline/holdline/fsm/internal/clients/signon"
 	"github.com/holdline/holdline/fsm/internal/sites"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"github.com/holdline/holdline/fsm/internal/streams"
 )
 
 // Tables are the tables that Provisioning changes.

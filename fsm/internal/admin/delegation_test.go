@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func TestTokenKeepsItsFirstSigningKey(t *testing.T) {
@@ -31,14 +32,14 @@ func TestTokenKeepsItsFirstSigningKey(t *testing.T) {
 		return token.GetSigningKey().GetPublicKey()
 	}
 	first, second := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
-	if got := fsm.Needs(bind("crm", "a", first)); got != fsm.LevelDelegation {
-		t.Errorf("a signing key needs level %d, want %d", got, fsm.LevelDelegation)
+	if got := fsm.Needs(bind("crm", "a", first)); got != state.LevelDelegation {
+		t.Errorf("a signing key needs level %d, want %d", got, state.LevelDelegation)
 	}
-	raise(fsm.LevelDelegation - 1)
+	raise(state.LevelDelegation - 1)
 	r.Ok(create("a"))
 	r.Ok(putToken("ada", "o", r.Now+10))
 	r.Refused(bind("crm", "a", second), "operation", "invalidParameterValue")
-	raise(fsm.LevelDelegation)
+	raise(state.LevelDelegation)
 	r.Refused(bind("ada", "o", first), "operation", "objectNotKnown")
 	r.Refused(bind("crm", "b", first), "operation", "objectNotKnown")
 	r.Refused(bind("crm", "a", first[1:]), "operation", "invalidParameterValue")

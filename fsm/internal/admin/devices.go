@@ -40,13 +40,16 @@ func (t *Provisioning) putDevices(c *fsmpb.PutDevices) state.Result {
 	if r.Err != nil {
 		return r
 	}
+	renamed := make(renamedQueues)
 	for _, in := range put {
 		d, ok := t.DeviceByID(c.Switch, in.Id)
 		if !ok {
 			d = &fsmpb.Device{Switch: c.Switch, Id: in.Id}
 		}
+		renamed.note(d, in)
 		t.setUpDevice(d, true, in)
 	}
+	t.resyncAgentsOf(c.Switch, renamed)
 	return state.Result{}
 }
 
@@ -83,11 +86,14 @@ func checkAliases(s *state.Data, sw string, put []*fsmpb.DeviceSetup, batch map[
 // deleteDevices removes devices from the configuration. One that is still watched or in a call stays
 // until that ends.
 func (t *Provisioning) deleteDevices(c *fsmpb.DeleteDevices) state.Result {
+	renamed := make(renamedQueues)
 	for _, id := range c.Devices {
 		if d, ok := t.DeviceByID(c.Switch, id); ok && d.Provisioned {
+			renamed.note(d, nil)
 			t.devices.Reap(t.setUpDevice(d, false, new(fsmpb.DeviceSetup)))
 		}
 	}
+	t.resyncAgentsOf(c.Switch, renamed)
 	return state.Result{}
 }
 
@@ -96,6 +102,7 @@ func SetupOf(d *fsmpb.Device) *fsmpb.DeviceSetup {
 	return &fsmpb.DeviceSetup{
 		Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom, OwnerClients: d.OwnerClients, Site: d.Site,
 		DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
+		WrapUpMs: d.WrapUpMs,
 	}
 }
 
@@ -110,6 +117,9 @@ func (t *Provisioning) setUpDevice(d *fsmpb.Device, provisioned bool, as *fsmpb.
 		}
 		if t.Level >= state.LevelDisplayNames {
 			d.DisplayName = as.DisplayName
+		}
+		if t.Level >= state.LevelQueueWrapUp {
+			d.WrapUpMs = as.WrapUpMs
 		}
 	})
 	if t.Level >= state.LevelSites {

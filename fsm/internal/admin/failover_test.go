@@ -5,16 +5,16 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func TestNewestFailoversOutlastAFloodOfAlarms(t *testing.T) {
 	fsmtest.SingleRun(t, "it sets its feature levels itself")
 	r := fsmtest.NewRig(t)
-	r.Raise(fsm.LevelFailoverHistory)
+	r.Raise(state.LevelFailoverHistory)
 	for term := range uint64(admin.MaxFailovers + 5) {
 		r.Alarm(&fsmpb.ChangeAlarms{Failovers: []*fsmpb.Failover{{Term: term}, {Term: term, PauseUs: 7}}})
 	}

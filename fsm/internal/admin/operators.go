@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 

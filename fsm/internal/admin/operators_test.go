@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/machine"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func putToken(name, secret string, ends int64) *fsmpb.Command {
@@ -64,9 +65,9 @@ func TestTokenIsBoundToSecretsOnce(t *testing.T) {
 		return c
 	}
 	r.Ok(putToken("ada", "a", r.Now+10))
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelTokenSecrets - 1 })
+	r.In(func(t *machine.Layers) { t.Txn.Level = state.LevelTokenSecrets - 1 })
 	r.Refused(bind("a", "early"), "operation", "invalidParameterValue")
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelTokenSecrets })
+	r.In(func(t *machine.Layers) { t.Txn.Level = state.LevelTokenSecrets })
 	r.Refused(bind("another", "x"), "operation", "invalidParameterValue")
 	r.Ok(bind("a", "old"))
 	r.Ok(bind("a", "new"))

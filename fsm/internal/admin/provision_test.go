@@ -239,9 +239,6 @@ func TestClients(t *testing.T) {
 		"too many numbers":      {Name: "west", Addresses: []string{"10.0.0.3"}, Dns: slices.Repeat([]string{"1"}, admin.MaxClientItems+1)},
 	} {
 		before := r.M.View()
-		if fsm.CheckClient(before, &fsmpb.PutClient{Client: bad}) == nil {
-			t.Errorf("%s: nothing is wrong with it, says the check", name)
-		}
 		r.Refused(put(false, bad), "operation", "invalidParameterValue")
 		if r.M.View().ClientsChanged() != before.ClientsChanged() {
 			t.Errorf("%s changed something", name)
@@ -291,7 +288,7 @@ func TestFormed(t *testing.T) {
 // The node that was asked may die while a plan is carried out: the action says how it ended all the same.
 func TestAPlanSaysHowItEnded(t *testing.T) {
 	r := fsmtest.NewStand(t)
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelSites })
+	r.In(func(t *machine.Layers) { t.Txn.Level = state.LevelSites })
 	action := r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_NoteAction{NoteAction: &fsmpb.NoteAction{Action: &fsmpb.Action{Who: "ada", What: "Apply"}}}}).ID
 	put, err := proto.Marshal(fsmtest.PutDevices(false, &fsmpb.DeviceSetup{Id: "3000"}))
 	if err != nil {

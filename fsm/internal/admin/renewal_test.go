@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func renewToken(name, secret string, ends int64) *fsmpb.Command {
@@ -18,7 +19,7 @@ func renewToken(name, secret string, ends int64) *fsmpb.Command {
 func TestRenewalRevivesAnExpiredTokenButNoRevokedOne(t *testing.T) {
 	r := fsmtest.NewStand(t)
 	r.Ok(putToken("crm", "a", r.Now+10))
-	if r.M.View().Level() < fsm.LevelTokenRenewal {
+	if r.M.View().Level() < state.LevelTokenRenewal {
 		r.Refused(renewToken("crm", "a", r.Now+20), "operation", "serviceNotSupported")
 		return // TestScenariosAtTheHighestLevel runs the rest
 	}
@@ -47,7 +48,7 @@ func TestDisplayNameIsStoredFromItsLevel(t *testing.T) {
 	if stored := d.DisplayName == "Ada"; stored != (v.Level() >= fsm.Needs(put("Ada"))) {
 		t.Errorf("at level %d the name is %q", v.Level(), d.DisplayName)
 	}
-	if v.Level() >= fsm.LevelDisplayNames {
+	if v.Level() >= state.LevelDisplayNames {
 		r.Refused(put(strings.Repeat("a", 256)), "operation", "invalidParameterValue")
 	}
 }

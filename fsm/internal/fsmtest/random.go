@@ -348,6 +348,10 @@ func (h *History) Fill(m protoreflect.Message, depth int) {
 					v := l.NewElement()
 					h.Fill(v.Message(), depth+1)
 					l.Append(v)
+				} else if f == restoredCalls {
+					c := new(fsmpb.CallRecord)
+					h.Fill(c.ProtoReflect(), depth+1)
+					l.Append(protoreflect.ValueOfBytes(state.AppendEncoded(nil, c)))
 				} else {
 					l.Append(h.scalar(f))
 				}
@@ -357,6 +361,9 @@ func (h *History) Fill(m protoreflect.Message, depth int) {
 		m.Set(f, h.value(m, f, depth))
 	}
 }
+
+// restoredCalls is a field whose bytes are messages.
+var restoredCalls = new(fsmpb.Restore).ProtoReflect().Descriptor().Fields().ByName("calls")
 
 func (h *History) value(m protoreflect.Message, f protoreflect.FieldDescriptor, depth int) protoreflect.Value {
 	if f.Kind() != protoreflect.MessageKind {

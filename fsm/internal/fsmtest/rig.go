@@ -144,7 +144,7 @@ func (r *Rig) Check() {
 // separated) and other.
 func (r *Rig) Say(lines string) *Rig {
 	r.Helper()
-	for _, line := range strings.Split(strings.TrimSpace(lines), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(lines), "\n") {
 		if line = strings.TrimSpace(line); line != "" {
 			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: r.Parse(line)}})
 		}
@@ -188,7 +188,7 @@ func (r *Rig) Parse(line string) *fsmpb.CallEvent {
 		case "other":
 			e.Other = Party(v)
 		case "list":
-			for _, i := range strings.Split(v, ",") {
+			for i := range strings.SplitSeq(v, ",") {
 				i, st, has := strings.Cut(i, ":")
 				nc, oc, _ := strings.Cut(i, "<")
 				item := &fsmpb.ListItem{NewConnection: Conn(nc), OldConnection: Conn(oc), Endpoint: Party(Conn(nc).Device)}
@@ -267,7 +267,7 @@ func (r *Rig) Seen() []*fsmpb.Record {
 func (r *Rig) Want(lines string) *Rig {
 	r.Helper()
 	var want []string
-	for _, l := range strings.Split(strings.TrimSpace(lines), "\n") {
+	for l := range strings.SplitSeq(strings.TrimSpace(lines), "\n") {
 		if l = strings.TrimSpace(l); l != "" {
 			want = append(want, l)
 		}
@@ -284,23 +284,24 @@ func Brief(rec *fsmpb.Record) string {
 	switch k := rec.Kind.(type) {
 	case *fsmpb.Record_Call:
 		c := k.Call
-		s := fmt.Sprintf("%d %s", c.Call, Words(c.Type.String()))
+		var s strings.Builder
+		s.WriteString(fmt.Sprintf("%d %s", c.Call, Words(c.Type.String())))
 		if c.Reconstructed {
-			s += "*"
+			s.WriteString("*")
 		}
 		if c.Device != "" {
-			s += " " + c.Device
+			s.WriteString(" " + c.Device)
 		}
 		if c.ResultCall != 0 {
-			s += fmt.Sprintf(" +%d=%d", c.SecondaryCall, c.ResultCall)
+			s.WriteString(fmt.Sprintf(" +%d=%d", c.SecondaryCall, c.ResultCall))
 		}
 		for i, h := range c.Heard {
 			if i == 0 {
-				s += " |"
+				s.WriteString(" |")
 			}
-			s += " " + h.Device + "=" + StateWord(h.State)
+			s.WriteString(" " + h.Device + "=" + StateWord(h.State))
 		}
-		return s
+		return s.String()
 	case *fsmpb.Record_Unsynced:
 		return fmt.Sprintf("%d unsynced %s %s>%s", k.Unsynced.Call, k.Unsynced.Device, StateWord(k.Unsynced.Held), StateWord(k.Unsynced.Switch))
 	case *fsmpb.Record_Renamed:
@@ -365,7 +366,7 @@ func (r *Rig) ParseSnapshot(device string, began uint64, calls ...string) *fsmpb
 				k.Data = &fsmpb.CallData{Correlator: []byte(v)}
 			case "parties":
 				k.Detailed = true
-				for _, p := range strings.Split(v, ",") {
+				for p := range strings.SplitSeq(v, ",") {
 					d, st, _ := strings.Cut(p, ":")
 					d, connection, _ := strings.Cut(d, "/")
 					k.Parties = append(k.Parties, &fsmpb.SnapshotParty{Device: d, State: connState(r, st), Connection: connection})
@@ -397,11 +398,12 @@ func (r *Rig) WantVerified(device string, want bool) *Rig {
 func (r *Rig) Calls() string {
 	var out []string
 	for c := range Live(r.M).Calls() {
-		s := fmt.Sprint(c.Id)
+		var s strings.Builder
+		s.WriteString(fmt.Sprint(c.Id))
 		for _, x := range c.Connections {
-			s += " " + x.Device + "=" + StateWord(x.State)
+			s.WriteString(" " + x.Device + "=" + StateWord(x.State))
 		}
-		out = append(out, s)
+		out = append(out, s.String())
 	}
 	return strings.Join(out, "; ")
 }

@@ -33,7 +33,7 @@ func (r *Stand) Answered(dn string) {
 // sites is a stand with three sites, each with a node of its own.
 func NewSites(t *testing.T, devices ...*fsmpb.DeviceSetup) *Stand {
 	r := NewStand(t)
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelSites })
+	r.In(func(t *machine.Layers) { t.Txn.Level = state.LevelSites })
 	for _, site := range []string{"east", "west", "north"} {
 		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n-" + site, Site: site}}}})
 	}

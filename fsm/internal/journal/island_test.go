@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -136,7 +137,7 @@ func TestRecordWaitsForALongIsland(t *testing.T) {
 	i := goAlone(r, false)
 	r.Reaches([]string{"n-west"}, nil)
 	play(i, "52", answers, ends)
-	r.Wait(fsm.DefaultLinger)
+	r.Wait(links.DefaultLinger)
 	r.Wait(5 * state.Hour)
 	r.Heal(i)
 	wantEnded(t, r, "52 ANSWERED talk=1 missed=3")

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// The ordinary flows run from recordings, in linkd/links/amilink.
+// The ordinary flows run from recordings, in linkd/drivers/asterisk.
 
 // nearLeg and farLeg are the ends of a wire from the server one to the server two.
 func nearLeg(dialog uint64) *fsmpb.SipDialog {
@@ -73,7 +73,7 @@ func TestLossOfEitherServerLeavesOneRecord(t *testing.T) {
 		r := newTwoServers(t).talkAcross()
 		r.report(lost, fsmpb.ServerReport_LOST)
 		r.hangUp(rest[0], rest[1], rest[2])
-		r.Pass(fsm.DefaultLinger)
+		r.Pass(links.DefaultLinger)
 		if c := r.counted(); c.Id != 1 || c.AnsweredBy != "A" || c.Outcome != fsmpb.CallRecord_ANSWERED || !c.Gap {
 			t.Errorf("without %s, the record is %v", lost, c)
 		}
@@ -87,9 +87,9 @@ func TestAnswerOnALostServerStillCounts(t *testing.T) {
 	r.onCall("two/x", "A: Delivered x/A", withLegs(farLeg(7)), "55:connected", "A:alerting")
 	r.report("two", fsmpb.ServerReport_LOST)
 	r.onCall("one/x", "Established x/tie", withLegs(nearLeg(7)), "55:connected", "tie:connected")
-	r.Pass(fsm.DefaultLinger)
+	r.Pass(links.DefaultLinger)
 	r.hangUp("one", "tie", "")
-	if c := r.counted(); c.Outcome != fsmpb.CallRecord_ANSWERED || c.TalkMs < fsm.DefaultLinger || !c.Gap {
+	if c := r.counted(); c.Outcome != fsmpb.CallRecord_ANSWERED || c.TalkMs < links.DefaultLinger || !c.Gap {
 		t.Errorf("the record is %v", c)
 	}
 }
@@ -98,7 +98,7 @@ func TestJoinedCallContinuesAfterAnOutageOfAllServers(t *testing.T) {
 	for _, first := range []int{0, 1} {
 		r := newTwoServers(t).talkAcross()
 		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "one", Epoch: r.Epoch, Closed: true}}})
-		r.Pass(2 * fsm.DefaultLinger)
+		r.Pass(2 * links.DefaultLinger)
 		if live := r.liveRecords(); len(live) != 1 || !live[0].Suspended {
 			t.Fatalf("during the outage, the records are %v", live)
 		}

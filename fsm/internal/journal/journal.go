@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
-	"github.com/holdline/holdline/fsm/internal/gaps"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
+	"github.com/holdline/holdline/fsm/internal/links/gaps"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )
@@ -280,14 +281,14 @@ func TestCallOnAnIslandStartsAndEndsOnce(t *testing.T) {
 		}
 		i := r.CutOff("n-west", false)
 		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "l1", Epoch: r.Link().Epoch}}})
-		r.Wait(fsm.DefaultLinger)
+		r.Wait(links.DefaultLinger)
 		r.WantCalls()
 		want("after linger", 0)
 		if heals {
 			r.Heal(i)
 			r.WantCalls(id)
 			want("after the import", 0)
-			r.Wait(fsm.DefaultLinger)
+			r.Wait(links.DefaultLinger)
 		}
 		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "l1", Node: "n-west", Term: r.Term}}})
 		want("with a link", 0)

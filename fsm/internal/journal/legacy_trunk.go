@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -71,7 +71,7 @@ func TestResyncDecidesRecordsThatOutliveLinger(t *testing.T) {
 			r := subscribed(t)
 			say(r, c.before)
 			live := records(r)
-			r.Down().Pass(fsm.DefaultLinger).WantCalls("").Pass(state.Hour)
+			r.Down().Pass(links.DefaultLinger).WantCalls("").Pass(state.Hour)
 			fsmtest.CheckRestored(t, r.M)
 			r.Claim("one")
 			if got := records(r); got != live {
@@ -98,7 +98,7 @@ func TestResyncDecidesRecordsThatOutliveLinger(t *testing.T) {
 func TestSuspendedRecordEndsUnknownAfterFourHours(t *testing.T) {
 	r := subscribed(t)
 	say(r, answeredByA)
-	r.Down().Pass(fsm.DefaultLinger).Pass(4*state.Hour - 1)
+	r.Down().Pass(links.DefaultLinger).Pass(4*state.Hour - 1)
 	if got := records(r); got != "1 from 55" {
 		t.Errorf("within the limit: %s", got)
 	}
@@ -115,7 +115,7 @@ func monitor(device, refusal string) *fsmpb.Fact {
 func TestSuspendedRecordWaitsForARefusedMonitor(t *testing.T) {
 	r := subscribed(t)
 	say(r, answeredByA)
-	r.Down().Pass(fsm.DefaultLinger).Claim("one")
+	r.Down().Pass(links.DefaultLinger).Claim("one")
 	r.Fact(monitor("A", "operation"))
 	resync(r, nil)
 	r.Pass(state.Minute).Fact(monitor("A", ""))
@@ -130,7 +130,7 @@ func TestUnmatchedRecordsEndInBatchesBeforeTheGap(t *testing.T) {
 	for i := range n {
 		r.Say(fmt.Sprintf("Q: Queued x%d/Q calling=55%[1]d called=Q", i))
 	}
-	r.Down().Pass(fsm.DefaultLinger).Claim("one")
+	r.Down().Pass(links.DefaultLinger).Claim("one")
 	resync(r, nil)
 	if all := events(r); strings.Count(all, "ended") != n || strings.Count(all, "gap") != 1 || !strings.HasSuffix(all, "0:gap") {
 		t.Errorf("%d ended; the events end with %s", strings.Count(all, "ended"), all[len(all)-50:])
@@ -169,7 +169,7 @@ func TestLevel12EndsRecordsWithLinger(t *testing.T) {
 	r := subscribed(t)
 	r.Raise(12)
 	say(r, answeredByA)
-	if r.Down().Pass(fsm.DefaultLinger); records(r) != "1 ANSWERED" {
+	if r.Down().Pass(links.DefaultLinger); records(r) != "1 ANSWERED" {
 		t.Errorf("got %s", records(r))
 	}
 }

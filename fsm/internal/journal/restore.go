@@ -6,13 +6,12 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"google.golang.org/protobuf/proto"
 )
 
 // Ended calls are numbered in the order of their ends, and expire in that order. A backup's calls arrive
 // newest first, and are merged in at the journal's old end for as long as there is room. They cause no events.
 
-// Restore adds a backup's part to the journal of its switch, which must exist.
+// Restore adds a backup's part to the journal of its switch, which must exist. The part has passed CheckRecords.
 func (t *Journals) Restore(c *fsmpb.Restore) {
 	t.open(c.Switch)
 	for _, a := range c.Archives {
@@ -39,24 +38,23 @@ type datedCall struct {
 func byEnd(a, b datedCall) int { return cmp.Compare(a.endedMS, b.endedMS) }
 
 // missingCalls converts the records that the cluster lacks.
-func (t *Journals) missingCalls(part *fsmpb.Restore) (rows []datedCall) {
-	seen := make(map[uint64]bool) // never ranged over
-	for _, c := range part.Calls {
-		own, stored := t.CallOfPublicID(c.Id), state.RestoredCall(c.Id)
-		if c.Id == 0 || seen[stored] || t.HasEndedCall(stored) {
+func (t *Journals) missingCalls(part *fsmpb.Restore) []datedCall {
+	rows := make([]datedCall, 0, len(part.Calls))
+	seen := make(map[uint64]bool, len(part.Calls)) // never ranged over
+	for _, encoded := range part.Calls {
+		c := readSavedCall(t.encoded, encoded, part.Switch)
+		t.encoded = c.record
+		stored := state.RestoredCall(c.publicID)
+		if stored == 0 || seen[stored] || t.HasEndedCall(stored) {
 			continue
 		}
-		if t.HasEndedCall(own) || t.get(own) != nil {
+		if own := t.CallOfPublicID(c.publicID); t.HasEndedCall(own) || t.get(own) != nil {
 			continue
 		}
 		seen[stored] = true
-		c = proto.CloneOf(c)
-		c.Switch, c.Ended = part.Switch, true
-		c.Id, c.Into, c.ConsultedFrom = stored, state.RestoredCall(c.Into), state.RestoredCall(c.ConsultedFrom)
-		c.Continues = state.RestoredCall(c.Continues)
-		age := max(t.Now().WallMS-c.ChangedMs, 0)
-		row := &fsmpb.EndedCall{Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c), StoredMs: max(t.TimeMS-age, 1)}
-		rows = append(rows, datedCall{row, c.ChangedMs})
+		age := max(t.Now().WallMS-c.endedMS, 0)
+		row := &fsmpb.EndedCall{Call: stored, Record: slices.Clone(c.record), Uncounted: c.uncounted, StoredMs: max(t.TimeMS-age, 1)}
+		rows = append(rows, datedCall{row, c.endedMS})
 	}
 	return rows
 }
@@ -80,7 +78,8 @@ func (t *Journals) mergeCalls(j *fsmpb.Journal, rows []datedCall) {
 			j.CoveredMs = max(j.CoveredMs, min(c.endedMS, t.Now().WallMS)+1)
 			return
 		}
-		t.tables.EndedCalls.Put(&fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Floor, Call: c.Call, Record: c.Record, Uncounted: c.Uncounted, StoredMs: c.StoredMs})
+		c.Switch, c.Number = j.Switch, j.Ended.Floor
+		t.tables.EndedCalls.Put(c.EndedCall)
 		j.Ended.Floor--
 		j.Ended.Bytes += sizeOfCall(c.EndedCall)
 	}

@@ -19,7 +19,7 @@ func recordWithPublicID(r *fsmtest.Rig, id uint64) *fsmpb.CallRecord {
 func TestRestoredReferencesKeepTheirPublicIDs(t *testing.T) {
 	r := subscribed(t)
 	referring := &fsmpb.CallRecord{Id: 110, ChangedMs: 110, Into: 101, ConsultedFrom: 102, Continues: 103}
-	restore(r, &fsmpb.Restore{LastCallId: 110, Calls: []*fsmpb.CallRecord{referring}}, 101, 102, 103)
+	restore(r, &fsmpb.Restore{LastCallId: 110, Calls: savedCall(referring)}, 101, 102, 103)
 	v, c := r.M.View(), recordWithPublicID(r, 110)
 	for want, reference := range map[uint64]uint64{101: c.GetInto(), 102: c.GetConsultedFrom(), 103: c.GetContinues()} {
 		target, found := v.CallRecord("pbx", reference)
@@ -35,7 +35,7 @@ func TestRestoredReferencesKeepTheirPublicIDs(t *testing.T) {
 func TestRestoredRecordIsAnEndedCallOfItsNewSwitch(t *testing.T) {
 	r := subscribed(t)
 	saved := &fsmpb.CallRecord{Id: 101, Switch: "renamed", ChangedMs: 101, AnsweredBy: "A", TalkMs: 7, Outcome: fsmpb.CallRecord_ANSWERED}
-	restore(r, &fsmpb.Restore{Calls: []*fsmpb.CallRecord{saved}})
+	restore(r, &fsmpb.Restore{Calls: savedCall(saved)})
 	got, want := recordWithPublicID(r, 101), proto.CloneOf(saved)
 	want.Id, want.Switch, want.Ended = got.GetId(), "pbx", true
 	if !proto.Equal(got, want) {

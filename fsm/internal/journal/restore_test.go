@@ -1,9 +1,11 @@
 package journal_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -22,11 +24,13 @@ func must(r *fsmtest.Rig, c *fsmpb.Command) {
 	}
 }
 
+func savedCall(c *fsmpb.CallRecord) [][]byte { return [][]byte{state.AppendEncoded(nil, c)} }
+
 // restore restores a part with calls that ended at the times of their IDs.
 func restore(r *fsmtest.Rig, part *fsmpb.Restore, ids ...uint64) {
 	part.Switch = "pbx"
 	for _, id := range ids {
-		part.Calls = append(part.Calls, &fsmpb.CallRecord{Id: id, ChangedMs: int64(id)})
+		part.Calls = append(part.Calls, state.AppendEncoded(nil, &fsmpb.CallRecord{Id: id, ChangedMs: int64(id)}))
 	}
 	must(r, &fsmpb.Command{Kind: &fsmpb.Command_Restore{Restore: part}})
 }
@@ -99,7 +103,7 @@ func TestCallIDsAfterARestoreAreAboveTheBackups(t *testing.T) {
 func TestRestoredCallsKeepTheirAge(t *testing.T) {
 	r := subscribed(t)
 	r.Now += 7_200_000
-	restore(r, &fsmpb.Restore{Calls: []*fsmpb.CallRecord{{Id: 102, ChangedMs: r.Now}}}, 101)
+	restore(r, &fsmpb.Restore{Calls: savedCall(&fsmpb.CallRecord{Id: 102, ChangedMs: r.Now})}, 101)
 	setLimits(r, &fsmpb.Settings{CallRetentionMs: 3_600_000})
 	r.Pass(60_000)
 	wantKept(r, "[102]")
@@ -133,4 +137,12 @@ func TestEarlierRecordOfACallCanBeErasedAfterTheUpgrade(t *testing.T) {
 	wantAfterErasure(1)
 	must(r, &fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: state.LevelLatestEndedRecord}}})
 	wantAfterErasure(0)
+}
+
+func TestEntryWithMalformedRecordIsUnreadable(t *testing.T) {
+	part := &fsmpb.Restore{Switch: "pbx", Calls: append(savedCall(&fsmpb.CallRecord{Id: 1}), savedCall(&fsmpb.CallRecord{Id: 2, Calling: "\xff"})...)}
+	e := &fsmpb.Entry{Commands: []*fsmpb.Command{{Kind: &fsmpb.Command_Restore{Restore: part}}, {}}}
+	if _, err := fsm.ReadEntry(1, state.AppendEncoded(nil, e)); !errors.Is(err, fsm.ErrUnreadable) {
+		t.Errorf("%v, want %v", err, fsm.ErrUnreadable)
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // twoServers is a softswitch whose links one and two are separate servers.
@@ -110,7 +112,7 @@ func TestLostServerFreesItsAgentAndEndsItsCallAfterLinger(t *testing.T) {
 	r.agent("two", "AgentReady", false)
 	r.Pass(4000)
 	r.report("one", fsmpb.ServerReport_LOST)
-	r.Pass(fsm.DefaultLinger - 1)
+	r.Pass(links.DefaultLinger - 1)
 	if a := r.station().JournalAgents[0]; a.State != fsmpb.AgentState_AGENT_READY || len(r.endedRecords()) > 0 {
 		t.Errorf("during linger, the agent is %v, and %v have ended", a, r.endedRecords())
 	}
@@ -124,7 +126,7 @@ func TestLegacyCallBetweenServersHasOneRecordWhicheverEndsFirst(t *testing.T) {
 	fsmtest.SingleRun(t, "it stays below the level")
 	for _, order := range [][]int{{0, 1}, {1, 0}} {
 		for callID, into := range map[uint64]uint64{7: 1, 8: 0} {
-			r := newTwoServersAt(t, fsm.LevelTrunkJoins-1)
+			r := newTwoServersAt(t, state.LevelTrunkJoins-1)
 			r.answer("one", "tie", "")
 			r.answer("two", "A", "A: ")
 			r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_Dialog{Dialog: &fsmpb.SipDialog{Call: "one/x", Party: "tie", Id: 7, Outgoing: true}}})
@@ -158,9 +160,9 @@ func TestRecoveredCallKeepsItsRecord(t *testing.T) {
 	r.answer("one", "A", "A: ")
 	r.report("one", fsmpb.ServerReport_LOST)
 	r.Fact(&fsmpb.Fact{Server: "two", Body: &fsmpb.Fact_Recovered{Recovered: &fsmpb.CallRecovered{Call: "x", FromServer: "one"}}})
-	r.Pass(2 * fsm.DefaultLinger)
+	r.Pass(2 * links.DefaultLinger)
 	r.hangUp("two", "A", "A: ")
-	if all := r.endedRecords(); len(all) != 1 || all[1].GetTalkMs() < 2*fsm.DefaultLinger {
+	if all := r.endedRecords(); len(all) != 1 || all[1].GetTalkMs() < 2*links.DefaultLinger {
 		t.Errorf("the records are %v", all)
 	}
 }

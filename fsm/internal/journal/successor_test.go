@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -29,7 +29,7 @@ func TestSuccessorKeepsANumberWithheld(t *testing.T) {
 		}
 	}
 	check("before the outage", 1)
-	r.Down().Pass(fsm.DefaultLinger).Claim("one")
+	r.Down().Pass(links.DefaultLinger).Claim("one")
 	resync(r, map[string][]string{"A": {"n:connected linkage=L"}})
 	check("after the resync", 2)
 	sayWithheld(r, "A: Delivered n/88 calling=A called=88", "88")
@@ -44,7 +44,7 @@ func afterRefusal(t *testing.T, protocol string) *fsmtest.Rig {
 	r := subscribed(t)
 	r.Txn().Store.Writers().Switches.Edit(fsmtest.Data(r.M).Switches.At("pbx"), func(s *fsmpb.Switch) { s.Protocol = protocol })
 	say(r, answeredByA)
-	r.Down().Pass(fsm.DefaultLinger).Claim("one")
+	r.Down().Pass(links.DefaultLinger).Claim("one")
 	r.Fact(monitor("A", "operation"))
 	resync(r, nil)
 	if r.Pass(state.Minute); records(r) != "1 from 55" || strings.Count(events(r), "gap") != 1 {

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -108,7 +108,7 @@ func TestVisitAcrossAnOutage(t *testing.T) {
 		"Q ANSWERED B": {"B": {"x:connected calling=55 called=Q parties=55:connected,B:connected"}},
 		"Q UNKNOWN":    nil,
 	} {
-		for _, away := range []int64{state.Second, fsm.DefaultLinger} {
+		for _, away := range []int64{state.Second, links.DefaultLinger} {
 			r := subscribed(t)
 			say(r, queued)
 			r.Down().Pass(away).Claim("one")

@@ -24,7 +24,7 @@ func TestInheritanceRewritesNoDeviceOrCall(t *testing.T) {
 		devices = append(devices, fmt.Sprint("D", i))
 	}
 	r := fsmtest.NewRig(t, devices...)
-	r.Raise(fsm.LevelInheritance)
+	r.Raise(state.LevelInheritance)
 	for i, d := range devices[:50] {
 		r.Say(fmt.Sprintf("%s: Delivered c%d/%[1]s calling=x%[2]d called=%[1]s", d, i))
 	}
@@ -50,7 +50,7 @@ func TestInheritanceRewritesNoDeviceOrCall(t *testing.T) {
 func TestInheritedCallIDsAreTrusted(t *testing.T) {
 	for _, inherited := range []bool{true, false} {
 		r := fsmtest.NewRig(t, "A")
-		r.Raise(fsm.LevelInheritance)
+		r.Raise(state.LevelInheritance)
 		r.Say(`A: Delivered x/A calling=P called=A
 			A: Delivered y/A calling=Q called=A`).Seen()
 		h, want := &fsmpb.Inheritance{MonitorEpoch: r.Epoch}, fsmpb.ConnectionState_ALERTING
@@ -67,7 +67,7 @@ func TestInheritedCallIDsAreTrusted(t *testing.T) {
 
 func TestInheritanceExceptions(t *testing.T) {
 	r := fsmtest.NewRig(t, "A", "B", "C")
-	r.Raise(fsm.LevelInheritance)
+	r.Raise(state.LevelInheritance)
 	first := r.Epoch
 	want := func(when string, unwatched ...string) {
 		t.Helper()
@@ -89,7 +89,7 @@ func TestInheritanceExceptions(t *testing.T) {
 // A MonitorStart between the claim and the inheritance must not wait for the whole resync.
 func TestInheritanceHastensPendingMonitors(t *testing.T) {
 	r := fsmtest.NewRig(t, "A")
-	r.Raise(fsm.LevelInheritance)
+	r.Raise(state.LevelInheritance)
 	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, func() {
 		r.Txn().Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Switch: "pbx", Device: "A", Pending: true})
 	})

@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -20,13 +21,13 @@ func TestLinger(t *testing.T) {
 		pass       int64
 		down, over string
 	}{
-		"before its end": {"", fsm.DefaultLinger - 1, gone, ""},
-		"at its end":     {"", fsm.DefaultLinger, gone, ended},
+		"before its end": {"", links.DefaultLinger - 1, gone, ""},
+		"at its end":     {"", links.DefaultLinger, gone, ended},
 		"not at all":     {"0", 0, gone + "\n" + ended, ""},
 		"own time":       {"1m30s", 90 * state.Second, gone, ended},
 		"own time, yet":  {"1m30s", 90*state.Second - 1, gone, ""},
 		"for ever":       {"forever", 365 * 24 * state.Hour, gone, ""},
-		"nonsense":       {"soon", fsm.DefaultLinger, gone, ended},
+		"nonsense":       {"soon", links.DefaultLinger, gone, ended},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fsmtest.Connected(t).Lingering(c.option).Down()
@@ -40,7 +41,7 @@ func TestLinger(t *testing.T) {
 // A link that returns in time ends the linger: its calls go on, unverified until
 // they are compared.
 func TestLinger_LinkReturns(t *testing.T) {
-	r := fsmtest.Connected(t).Down().Pass(fsm.DefaultLinger - 1)
+	r := fsmtest.Connected(t).Down().Pass(links.DefaultLinger - 1)
 	r.Claim("two")
 	r.Seen()
 	r.Pass(state.Hour).Pass(state.Hour).Want("")
@@ -55,7 +56,7 @@ func TestLinger_LinkReturns(t *testing.T) {
 // A call that is found alive after its linger is a new one, linked to the old; what
 // the link says of it before it was found changes nothing.
 func TestLinger_FoundAlive(t *testing.T) {
-	r := fsmtest.Connected(t).Down().Pass(fsm.DefaultLinger + 3*state.Hour)
+	r := fsmtest.Connected(t).Down().Pass(links.DefaultLinger + 3*state.Hour)
 	r.Claim("one")
 	r.Seen()
 	r.Say(`A: Held x/A`)
@@ -84,7 +85,7 @@ func TestLinger_FoundAlive(t *testing.T) {
 
 // The name alone doesn't link calls: another device's call under it is another one.
 func TestLinger_NameUsedAgain(t *testing.T) {
-	r := fsmtest.Connected(t, "C", "D").Down().Pass(fsm.DefaultLinger)
+	r := fsmtest.Connected(t, "C", "D").Down().Pass(links.DefaultLinger)
 	r.Claim("one")
 	r.Seen()
 	r.Snapshot("C", r.Ordinal, "x:connected calling=D called=C parties=C:connected,D:connected")
@@ -107,7 +108,7 @@ func TestLinger_ManyCalls(t *testing.T) {
 		}
 		return n
 	}
-	r.Down().Pass(fsm.DefaultLinger - 1)
+	r.Down().Pass(links.DefaultLinger - 1)
 	r.Now++
 	expire := func() {
 		d, _ := fsm.NextDeadline(fsmtest.Live(r.M))

@@ -6,6 +6,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func TestFactOrdinals(t *testing.T) {
@@ -23,10 +24,10 @@ func TestFactOrdinals(t *testing.T) {
 	if res := r.Send(at(e, 1)); res.Err != nil || res.ID != 1 {
 		t.Errorf("again: %+v", res)
 	}
-	if res := r.Send(at(e+1, 2)); res.Err == nil || res.Err.Category != fsm.FactStale {
+	if res := r.Send(at(e+1, 2)); res.Err == nil || res.Err.Category != state.FactStale {
 		t.Errorf("other epoch: %+v", res)
 	}
-	if res := r.Send(&fsmpb.Fact{Link: "three", Epoch: e, Ordinal: 2}); res.Err == nil || res.Err.Category != fsm.FactStale {
+	if res := r.Send(&fsmpb.Fact{Link: "three", Epoch: e, Ordinal: 2}); res.Err == nil || res.Err.Category != state.FactStale {
 		t.Errorf("no link: %+v", res)
 	}
 	r.Want(`1 serviceinitiated A | A=initiated`)

@@ -2,7 +2,7 @@ package links
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -162,7 +163,7 @@ func TestLingerEndsOnlyTheCallsOfAServerThatStaysLost(t *testing.T) {
 	r.ring("two", "2")
 	r.report("one", reportOf(fsmpb.ServerReport_LOST))
 	r.report("two", reportOf(fsmpb.ServerReport_LOST))
-	r.Pass(fsm.DefaultLinger - 1)
+	r.Pass(links.DefaultLinger - 1)
 	r.report("one", reportOf(fsmpb.ServerReport_LOST)) // a repetition does not restart the linger
 	r.report("two", joined(false))
 	r.wantCalls("1=one/1 2=two/2")
@@ -178,7 +179,7 @@ func TestLostServersCallsCanLingerForever(t *testing.T) {
 	r.Lingering("forever")
 	r.ring("one", "1")
 	r.report("one", reportOf(fsmpb.ServerReport_LOST))
-	r.Pass(10 * fsm.DefaultLinger)
+	r.Pass(10 * links.DefaultLinger)
 	r.wantCalls("1=one/1")
 }
 
@@ -228,7 +229,7 @@ func TestSecondAddressOfAServerTakesOverItsCalls(t *testing.T) {
 		t.Errorf("the second address is %v", s)
 	}
 	r.report("two", &fsmpb.ServerReport{Kind: fsmpb.ServerReport_JOINED, SameAs: "one"})
-	r.Pass(fsm.DefaultLinger)
+	r.Pass(links.DefaultLinger)
 	r.wantCalls("1=two/1")
 	if s := r.server("one"); s.Reachable || s.SameAs != "two" {
 		t.Errorf("the replaced address is %v", s)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // trialRig has a CSTA switch on trial.
@@ -16,7 +17,7 @@ type trialRig struct{ *fsmtest.Rig }
 
 func newTrial(t *testing.T) trialRig {
 	r := trialRig{fsmtest.NewRig(t, "A")}
-	r.Raise(fsm.LevelTrials)
+	r.Raise(state.LevelTrials)
 	r.Apply(stateBudget("3", "2"))
 	return r
 }

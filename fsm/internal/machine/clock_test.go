@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/machine"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -19,9 +19,11 @@ func TestAdvanceClockKeepsRemainingTime(t *testing.T) {
 	r := fsmtest.NewStand(t)
 	fsmtest.Data(r.M).Level = state.LevelClock - 1
 	r.Refused(advance(r.Now+state.Hour), "operation", "invalidParameterValue")
-	fsmtest.Data(r.M).Level = fsm.LevelClock
+	fsmtest.Data(r.M).Level = state.LevelClock
 	c := r.Connect("ts1", "n")
-	r.In(func(t *machine.Layers) { t.Txn.SetDeadline(fsmpb.DeadlineKind_LINGER, "pbx", r.Now+fsm.DefaultLinger) })
+	r.In(func(t *machine.Layers) {
+		t.Txn.SetDeadline(fsmpb.DeadlineKind_LINGER, "pbx", r.Now+links.DefaultLinger)
+	})
 	remaining := func() (ms []int64) {
 		v := r.M.View()
 		for d := range fsmtest.DataOf(v).Deadlines.Values() {
@@ -42,7 +44,7 @@ func TestAdvanceClockKeepsRemainingTime(t *testing.T) {
 
 func TestAdvanceClockBetweenTheCopiesOfAnEvent(t *testing.T) {
 	r := fsmtest.Connected(t)
-	fsmtest.Data(r.M).Level = fsm.LevelClock
+	fsmtest.Data(r.M).Level = state.LevelClock
 	r.Say("A: Held x/A\nA: Retrieved x/A").Seen()
 	r.Apply(advance(r.Now + 2*state.Hour))
 	r.Now += 2 * state.Hour

@@ -3,17 +3,17 @@ package machine
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
-	"github.com/holdline/holdline/fsm/internal/gaps"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/streams"
+	"github.com/holdline/holdline/fsm/internal/calls/tracks"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
+	"github.com/holdline/holdline/fsm/internal/clients/signon"
 	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
-	"github.com/holdline/holdline/fsm/internal/requests"
-	"github.com/holdline/holdline/fsm/internal/sessions"
-	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/links/gaps"
 	"github.com/holdline/holdline/fsm/internal/sites"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"github.com/holdline/holdline/fsm/internal/streams"
-	"github.com/holdline/holdline/fsm/internal/tracks"
 )
 
 // Layers are the owners of one store's tables. No layer knows this type: each gets its own tables

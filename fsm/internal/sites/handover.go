@@ -2,9 +2,9 @@ package sites
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
 	"github.com/holdline/holdline/fsm/internal/journal"
-	"github.com/holdline/holdline/fsm/internal/requests"
-	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )

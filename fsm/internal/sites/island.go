@@ -4,14 +4,14 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/callmodel"
+	"github.com/holdline/holdline/fsm/internal/calls/streams"
+	"github.com/holdline/holdline/fsm/internal/clients/requests"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
+	"github.com/holdline/holdline/fsm/internal/clients/signon"
 	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
-	"github.com/holdline/holdline/fsm/internal/requests"
-	"github.com/holdline/holdline/fsm/internal/sessions"
-	"github.com/holdline/holdline/fsm/internal/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"github.com/holdline/holdline/fsm/internal/streams"
 	"google.golang.org/protobuf/proto"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/sessions"
-	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/clients/sessions"
+	"github.com/holdline/holdline/fsm/internal/clients/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )

@@ -32,7 +32,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 	return &fsmpb.Device{
 		Switch: d.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom,
 		OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned,
-		FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
+		FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName, WrapUpMs: d.WrapUpMs,
 		Service: d.Service, SignedOnAt: d.SignedOnAt, Agents: d.Agents, Dnd: d.Dnd, Forwarding: d.Forwarding,
 		Calls: d.Calls, Monitors: d.Monitors, MonitoredEpoch: d.MonitoredEpoch, Refused: d.Refused,
 		RefusedEpoch: d.RefusedEpoch, VerifiedEpoch: d.VerifiedEpoch, Tries: d.Tries, Version: d.Version,

@@ -59,7 +59,7 @@ func (f *Feed) Behind(p Position) int {
 	if !p.Before(f.last) {
 		return n
 	}
-	for i := len(f.chunks) - 1; i >= 0; i-- {
+	for i := range slices.Backward(f.chunks) {
 		c := f.held(i)
 		if i == 0 {
 			c = c[f.first:]

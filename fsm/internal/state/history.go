@@ -38,7 +38,14 @@ func (h *History[V]) At(sw string, number uint64) V {
 // From yields a switch's rows from a number on. The table must not change meanwhile.
 func (h *History[V]) From(sw string, number uint64) iter.Seq[V] {
 	return func(yield func(V) bool) {
-		h.core.from(sw, number, func(row any) bool { return yield(row.(V)) })
+		h.core.from(sw, number, nil, func(row any) bool { return yield(row.(V)) })
+	}
+}
+
+// Containing yields a switch's rows whose encodings contain a text. It decodes no other row.
+func (h *History[V]) Containing(sw string, text []byte) iter.Seq[V] {
+	return func(yield func(V) bool) {
+		h.core.from(sw, 0, text, func(row any) bool { return yield(row.(V)) })
 	}
 }
 

@@ -85,6 +85,16 @@ func (m historyModel) compare(t *testing.T, name string, s *Data) {
 	if !slices.EqualFunc(got, want, func(a, b *fsmpb.JournalEntry) bool { return proto.Equal(a, b) }) {
 		t.Fatalf("%s: From yields %v, want %v", name, got, want)
 	}
+	marked := func(x *fsmpb.JournalEntry) bool { return bytes.Contains(AppendEncoded(nil, x), []byte{0x91}) }
+	for x := range h.Containing("b", []byte{0x91}) {
+		if !marked(x) || !proto.Equal(x, m[x.Number]) {
+			t.Fatalf("%s: Containing yields %v", name, x)
+		}
+		want = slices.DeleteFunc(want, func(y *fsmpb.JournalEntry) bool { return y.Number == x.Number })
+	}
+	if slices.ContainsFunc(want, marked) {
+		t.Fatalf("%s: Containing omits one of %v", name, want)
+	}
 	if h.Len() != len(m)+ofOtherSwitches || h.Last("b") != last {
 		t.Fatalf("%s: %d rows up to %d, want %d up to %d", name, h.Len(), h.Last("b"), len(m)+ofOtherSwitches, last)
 	}

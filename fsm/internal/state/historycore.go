@@ -1,5 +1,7 @@
 package state
 
+import "bytes"
+
 // history is a History without the type of its rows.
 type history struct {
 	segments tree // by segmentKey; none is empty
@@ -50,14 +52,15 @@ func (h *history) get(sw string, number uint64) any {
 	return h.decode(sw, g.encoded(g.rows[i]))
 }
 
-func (h *history) from(sw string, number uint64, yield func(any) bool) {
+// from yields a switch's rows from a number on whose encodings contain a text.
+func (h *history) from(sw string, number uint64, text []byte, yield func(any) bool) {
 	walk(&h.segments, segmentKey(sw, number/segmentRows), ascending, func(_ string, g *segment) bool {
 		if g.sw != sw {
 			return false
 		}
 		first, _ := g.find(number)
 		for _, p := range g.rows[first:] {
-			if !yield(h.decode(sw, g.encoded(p))) {
+			if encoded := g.encoded(p); bytes.Contains(encoded, text) && !yield(h.decode(sw, encoded)) {
 				return false
 			}
 		}
@@ -159,6 +162,7 @@ func (h *history) edit(sw string, block uint64) *segment {
 	g := &segment{sw: sw, block: block}
 	if old, exists := h.segments.setText(segmentKey(sw, block), g); exists {
 		*g = *old.(*segment)
+		g.ownsRows = false
 		if h.borrowed {
 			g.repack()
 		}

@@ -17,6 +17,13 @@ const (
 
 	// LevelLateResolution: a request that names only a device is rejected if its call has arrived since.
 	LevelLateResolution = 19
+
+	// LevelArrivals: after a gap, a consultation's first Delivered shows that a call is new. So does one at a device
+	// that rang already, if the call has another callee or ID.
+	LevelArrivals = 19
+
+	// LevelStaleCallees: a hang-up that leaves only parties with a gap voids the call's ID although no stream has them.
+	LevelStaleCallees = 19
 )
 
 // Each constant is the feature level from which one behaviour applies. Below it the old behaviour
@@ -124,12 +131,6 @@ const (
 
 	// LevelNotes: facts carry notes, in which a link driver replicates what the switch cannot list.
 	LevelNotes = 12
-
-	// LevelUserViews: the BroadWorks driver replicates each user's calls and event order in notes.
-	LevelUserViews = 13
-
-	// LevelRevisions: the Asterisk driver notes when the switch's lists have corrected its channels.
-	LevelRevisions = 13
 
 	// LevelFollowedCalls: a softswitch's driver begins and ends its calls, also those without a DN.
 	LevelFollowedCalls = 13
@@ -405,9 +406,6 @@ const (
 	// LevelTrials: a switch can be on trial.
 	LevelTrials = 16
 
-	// LevelOwnSubscriptions: each node can have its own BroadWorks subscriptions, as a hot standby.
-	LevelOwnSubscriptions = 17
-
 	// LevelUnknownDevices: the time in which the switch does not know a device is no gap.
 	LevelUnknownDevices = 17
 
@@ -497,6 +495,25 @@ const (
 
 	// LevelPartyGaps: a device's gap is also reported to the other parties of its calls.
 	LevelPartyGaps = 19
+
+	// LevelLongTexts: every node reads XML texts of over 16 KiB, so clients may send them.
+	LevelLongTexts = 19
+
+	// LevelRequestTexts: a client's node gives a request's secret part to each new leader, so any leader can send a
+	// waiting request.
+	LevelRequestTexts = 19
+
+	// LevelRefusalReasons: the outcome of a keyed request keeps the driver's reason for a refusal.
+	LevelRefusalReasons = 19
+
+	// LevelKeyedSecrets: a keyed request can have digits outside the Raft log, and an entry in the audit log.
+	LevelKeyedSecrets = 19
+
+	// LevelQueueWrapUp: a queue can have a wrap-up time.
+	LevelQueueWrapUp = 19
+
+	// LevelRenamedQueues: the agents of a softswitch's queue get a snapshot when its aliases change.
+	LevelRenamedQueues = 19
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -11,13 +11,15 @@ const segmentRows = 64
 
 // segment has the encoded rows of a switch whose numbers give the same block.
 //
-// Earlier versions of it, which views may hold, share its arrays. So an array is only ever appended to, and
-// every other change makes a new one.
+// Earlier versions of it, which views may hold, share its arrays. So a shared array is only ever appended to,
+// and every other change makes a new one.
 type segment struct {
 	sw    string
 	block uint64 // a row's number, divided by segmentRows
 	data  []byte
 	rows  []rowPlace // ordered by number
+	// ownsRows is true if no earlier version shares rows, which may then change in place.
+	ownsRows bool
 }
 
 // rowPlace is where a row is in its segment's data.
@@ -39,8 +41,8 @@ func (g *segment) find(number uint64) (i int, found bool) {
 }
 
 func (g *segment) insert(i int, number uint64, encoded []byte) {
-	if i < len(g.rows) {
-		g.rows = slices.Clip(g.rows) // makes Insert copy them
+	if i < len(g.rows) && !g.ownsRows {
+		g.rows, g.ownsRows = append(make([]rowPlace, 0, segmentRows), g.rows...), true
 	}
 	from := len(g.data)
 	g.data = append(g.data, encoded...)

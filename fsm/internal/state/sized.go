@@ -56,6 +56,9 @@ func (s *Data) MaxMonitors() uint32 {
 	return uint32(s.sized(MonitorsLimit(), uint64(s.Settings.MonitorsPerSession)))
 }
 
+// ProvisionedCount is the number of provisioned DNs of all switches.
+func (s *Data) ProvisionedCount() int { return s.provisioned }
+
 // countProvisioned maintains the number of provisioned DNs.
 func (s *Data) countProvisioned(old, d *fsmpb.Device) {
 	if old.GetProvisioned() {

@@ -18,7 +18,7 @@ packages=$(cd "$1" && go list ./linkd/...)
 sim=$(echo "$packages" | grep '/sim$')
 capture_scenarios fsm
 # Logs around a gap differ in their data more than in the statements that they reach, so they get a selection of their own.
-capture gaps -short -skip AtTheFirstLevel ./fsm/internal/tracks ./fsm/internal/streams
+capture gaps -short -skip AtTheFirstLevel ./fsm/internal/calls/tracks ./fsm/internal/calls/streams
 capture applications -short -skip 'Libraries|ClientModule' $(echo "$packages" | grep -E '/(appserver|subscriber)$')
 for protocol in xml ber asterisk broadworks freeswitch; do
 	(export SIM_PROTOCOL=$protocol && capture "sim-$protocol" -run "TestEveryProtocolAndClient/$protocol" "$sim")

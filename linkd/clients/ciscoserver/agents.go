@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/transport/ged188"
 )
 
@@ -164,7 +164,7 @@ func (c *conn) queryAgent(m *ged188.Message) ged188.Status {
 	if device == "" {
 		return ged188.AgentNotLoggedOn
 	}
-	c.fresh(m, clients.Object{Device: device}, []string{device}, func(*fsm.State) {
+	c.fresh(m, auth.Object{Device: device}, []string{device}, func(*fsm.State) {
 		a := c.agentAt(device)
 		state := stateOf(a)
 		c.send(m.Type+1, &ged188.AgentStateAnswer{

@@ -113,7 +113,7 @@ func TestCallData(t *testing.T) {
 		a.hear()
 		b.hear()
 		set := func(n ged188.Named, fields ...ged188.Field) {
-			a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 7, ConnectionCallID: 1}, Named: n}, append(fields, connection("1001"))...)
+			a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{InvokeID: 7, ConnectionCallID: 1, Named: n}, append(fields, connection("1001"))...)
 		}
 		hears := func(want string) {
 			t.Helper()

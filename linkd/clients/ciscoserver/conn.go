@@ -53,7 +53,7 @@ const (
 func newConn(k *clients.Conn, o *Options) *conn {
 	k.Unasking, k.Session.Late = true, true // only clients send heartbeats
 	k.Resets, k.ReplayMargin = true, o.ReplayMargin
-	return &conn{Conn: k, reader: reader{k: k}, o: o, monitors: make(map[uint64]*monitor), calls: make(map[part]begun), used: make(map[uint32]bool)}
+	return &conn{Conn: k, k: k, o: o, monitors: make(map[uint64]*monitor), calls: make(map[part]begun), used: make(map[uint32]bool)}
 }
 
 // reader reads the client's messages.

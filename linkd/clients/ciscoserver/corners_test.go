@@ -200,7 +200,7 @@ func TestEachRequestIsAnswered(t *testing.T) {
 		}, false},
 		"call data": {control, func(a *application, cl *cluster, _ *node) []string {
 			cl.Lag(20 * time.Millisecond)
-			a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 7, ConnectionCallID: 1}}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "gold"))
+			a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{InvokeID: 7, ConnectionCallID: 1}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "gold"))
 			time.Sleep(10 * time.Millisecond)
 			a.close()
 			return nil
@@ -285,7 +285,7 @@ func TestNumberGivenAwayInTheQueue(t *testing.T) {
 		b.hear()
 		cl.Mute(true) // what clients ask isn't in the log yet
 		for i := range uint32(1030) {
-			b.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 100 + i, ConnectionCallID: 1}}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "x"))
+			b.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{InvokeID: 100 + i, ConnectionCallID: 1}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "x"))
 		}
 		dial(b)
 		b.hear()
@@ -306,7 +306,7 @@ func TestVariableInTheGap(t *testing.T) {
 		a.hear()
 		time.Sleep(time.Second)
 		n.stop()
-		other.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 7, ConnectionCallID: 1}}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "gold"))
+		other.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{InvokeID: 7, ConnectionCallID: 1}, connection("1001"), ged188.Text(ged188.TagCallVariable1, "gold"))
 		other.hear()
 		time.Sleep(time.Second)
 		b := m.dial(20)
@@ -325,7 +325,7 @@ func TestVariableThatFills(t *testing.T) {
 		a.open(control)
 		a.hear()
 		full := ged188.Field{Tag: ged188.TagNamedVariable, Data: []byte("user.x\x00" + strings.Repeat("x", 244))}
-		a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 7, ConnectionCallID: 1}, Named: ged188.Named{NumNamedVariables: 1}}, connection("1001"), full)
+		a.send(ged188.TypeSetCallDataReq, &ged188.SetCallData{InvokeID: 7, ConnectionCallID: 1, NumNamedVariables: 1}, connection("1001"), full)
 		a.hear()
 		b := n.dial(24)
 		b.openReq(all, nil, ged188.Text(ged188.TagClientSignature, "b"))
@@ -473,7 +473,7 @@ func TestOverBeforeItWasTold(t *testing.T) {
 			a := n.dial(20)
 			a.open(services)
 			cl.ring(call)
-			set := &ged188.SetCallData{ConnectionOf: ged188.ConnectionOf{InvokeID: 7, ConnectionCallID: ged188.None}}
+			set := &ged188.SetCallData{InvokeID: 7, ConnectionCallID: ged188.None}
 			for c := range cl.View().Calls() {
 				set.ConnectionCallID = uint32(c.Id)
 			}

@@ -132,7 +132,7 @@ func (c *conn) setCallData(m *ged188.Message) ged188.Status {
 		return c.grant(m)
 	}
 	c.Session.Submit(clients.Command{
-		Request: clients.Request{Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type},
+		Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type,
 		Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_SetCallData{SetCallData: &fsmpb.SetCallData{
 			Connection: c.connection(r.ConnectionCallID, m.Text(ged188.TagConnectionDevice)), Data: data,
 		}}},

@@ -63,8 +63,8 @@ func (c *conn) monitorStart(m *ged188.Message) ged188.Status {
 		return ged188.RequiredDataMissing
 	}
 	c.Session.Submit(clients.Command{
-		Request: clients.Request{Invoke: m.InvokeID, Name: m.Type.String(), Asked: r},
-		Ask:     &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: start}},
+		Invoke: m.InvokeID, Name: m.Type.String(), Asked: r,
+		Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: start}},
 	})
 	return ged188.NoError
 }
@@ -77,8 +77,8 @@ func (c *conn) monitorStop(m *ged188.Message) ged188.Status {
 	}
 	c.forget(xref)
 	c.Session.Submit(clients.Command{
-		Request: clients.Request{Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type},
-		Ask:     &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StopMonitor{StopMonitor: &fsmpb.StopMonitor{Xref: xref}}},
+		Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type,
+		Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StopMonitor{StopMonitor: &fsmpb.StopMonitor{Xref: xref}}},
 	})
 	return ged188.NoError
 }

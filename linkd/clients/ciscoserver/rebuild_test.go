@@ -98,7 +98,7 @@ func TestPerPartyConnectionIDs(t *testing.T) {
 		if e.MonitorID != 0 || e.ConnectionDeviceIDType != ged188.ConnectionStatic {
 			t.Errorf("%+v", e.Call)
 		}
-		a.send(ged188.TypeHoldCallReq, &ged188.Hold{Connection: ged188.Connection{InvokeID: 7, ConnectionCallID: e.ConnectionCallID}}, connection(m.Text(ged188.TagConnectionDevice)))
+		a.send(ged188.TypeHoldCallReq, &ged188.Hold{InvokeID: 7, ConnectionCallID: e.ConnectionCallID}, connection(m.Text(ged188.TagConnectionDevice)))
 		if asked := cl.Done(&fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}); asked.First.Device != "1001" || asked.First.Call != 1 {
 			t.Errorf("the switch received %v", asked)
 		}

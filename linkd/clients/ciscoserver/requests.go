@@ -8,7 +8,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/secret"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/internal/secret"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/ged188"
 )
@@ -16,7 +17,7 @@ import (
 // served is how a request is served, and what a client must have for it: one of some services (0: any session), and a right.
 type served struct {
 	services uint32
-	right    clients.Right
+	right    auth.Right
 	reads    bool
 	serve    func(*conn, *ged188.Message) ged188.Status
 }
@@ -31,17 +32,17 @@ const (
 // requests are those that aren't for the switch. Variables need no registration, as all are told, and no
 // release: they may be set as long as the call lives.
 var requests = map[ged188.Type]served{
-	ged188.TypeMonitorStartReq:      {toMonitor, clients.MayMonitor, false, (*conn).monitorStart},
-	ged188.TypeMonitorStopReq:       {toMonitor, clients.MayMonitor, false, (*conn).monitorStop},
-	ged188.TypeChangeMonitorMaskReq: {toMonitor, clients.MayMonitor, false, (*conn).changeMask},
-	ged188.TypeQueryAgentStateReq:   {toAsk, clients.MayMonitor, true, (*conn).queryAgent},
-	ged188.TypeSnapshotCallReq:      {toAsk, clients.MayMonitor, true, (*conn).snapshotCall},
-	ged188.TypeSnapshotDeviceReq:    {toAsk, clients.MayMonitor, true, (*conn).snapshotDevice},
-	ged188.TypeSetCallDataReq:       {toChange, clients.MayControl, false, (*conn).setCallData},
-	ged188.TypeReleaseCallReq:       {toChange, clients.MayMonitor, true, (*conn).grant},
-	ged188.TypeRegisterVariablesReq: {toChange, clients.MayMonitor, true, (*conn).grant},
-	ged188.TypeQueryDeviceInfoReq:   {toAsk, clients.MayMonitor, true, (*conn).queryDevice},
-	ged188.TypeClientEventReportReq: {0, clients.MayMonitor, true, (*conn).grant},
+	ged188.TypeMonitorStartReq:      {toMonitor, auth.MayMonitor, false, (*conn).monitorStart},
+	ged188.TypeMonitorStopReq:       {toMonitor, auth.MayMonitor, false, (*conn).monitorStop},
+	ged188.TypeChangeMonitorMaskReq: {toMonitor, auth.MayMonitor, false, (*conn).changeMask},
+	ged188.TypeQueryAgentStateReq:   {toAsk, auth.MayMonitor, true, (*conn).queryAgent},
+	ged188.TypeSnapshotCallReq:      {toAsk, auth.MayMonitor, true, (*conn).snapshotCall},
+	ged188.TypeSnapshotDeviceReq:    {toAsk, auth.MayMonitor, true, (*conn).snapshotDevice},
+	ged188.TypeSetCallDataReq:       {toChange, auth.MayControl, false, (*conn).setCallData},
+	ged188.TypeReleaseCallReq:       {toChange, auth.MayMonitor, true, (*conn).grant},
+	ged188.TypeRegisterVariablesReq: {toChange, auth.MayMonitor, true, (*conn).grant},
+	ged188.TypeQueryDeviceInfoReq:   {toAsk, auth.MayMonitor, true, (*conn).queryDevice},
+	ged188.TypeClientEventReportReq: {0, auth.MayMonitor, true, (*conn).grant},
 }
 
 // oldAnswers is for how long a client that opens again may hear what became of earlier requests.
@@ -54,7 +55,7 @@ const (
 func (c *conn) request(m *ged188.Message) {
 	r, ok := requests[m.Type]
 	if !ok {
-		r = served{ged188.ServiceClientControl, clients.MayControl, false, (*conn).control}
+		r = served{ged188.ServiceClientControl, auth.MayControl, false, (*conn).control}
 	}
 	if r.services != 0 && c.services&r.services == 0 {
 		c.refuse(m.InvokeID, ged188.FunctionNotAvailable)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
+	"github.com/holdline/holdline/linkd/testkit/support/fixture"
 	"github.com/holdline/holdline/transport/ged188"
-	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/holdline/holdline/transport/lib/tlsfiles"
 )
 
 // Only an orderly close shows that a client has read its events.

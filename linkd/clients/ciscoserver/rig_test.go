@@ -16,25 +16,25 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/trace"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/linkd/cluster/crash"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/ged188"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const pbx = instant.Switch
+const pbx = grouptest.Switch
 
 // cluster is a switch that says events.
-type cluster struct{ *instant.PBX }
+type cluster struct{ *grouptest.PBX }
 
 func newCluster(t testing.TB, devices ...string) *cluster {
-	cl := &cluster{instant.NewPBX(t, 0, fsm.MaxLevel, devices...)}
+	cl := &cluster{grouptest.NewPBX(t, 0, fsm.MaxLevel, devices...)}
 	cl.Watch(devices...)
 	return cl
 }
@@ -85,7 +85,7 @@ func (cl *cluster) hang(name string) {
 type node struct {
 	t      testing.TB
 	cl     *cluster
-	ln     *instant.Pipes
+	ln     *grouptest.Pipes
 	mu     sync.Mutex
 	leads  bool
 	live   bool
@@ -133,7 +133,7 @@ func listen(t testing.TB, cl *cluster, o clients.Options, made func(Options, cli
 	set(&o.SessionLife, 10*time.Minute)
 	set(&o.WriteTimeout, 10*time.Second)
 	o.Resume, o.MaxClients, o.MaxPerAddress, o.QueueRecords, o.QueueBytes = clients.Replay, 2000, 2000, 1<<16, 4<<20
-	n := &node{t: t, cl: cl, ln: instant.NewPipes(), live: true, change: make(chan struct{}), trace: trace.New(1 << 20)}
+	n := &node{t: t, cl: cl, ln: grouptest.NewPipes(), live: true, change: make(chan struct{}), trace: trace.New(1 << 20)}
 	takeovers, err := failover.New(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -141,9 +141,9 @@ func listen(t testing.TB, cl *cluster, o clients.Options, made func(Options, cli
 	logger := hclog.NewNullLogger()
 	progress := clients.NewProgress(cl, logger)
 	pressure := clients.NewPressure(func() time.Duration { return 0 }, func() bool { return true })
-	l, err := made(Options{Place: clients.Place{Name: "apps", Switch: pbx}, Options: o}, clients.Deps{
+	l, err := made(Options{Name: "apps", Switch: pbx, Options: o}, clients.Deps{
 		Node: "n1", Log: cl, Replica: cl, Role: n, Nodes: n, Progress: progress, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(),
-		Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger,
+		Notices: connlimit.NewNotices(16), Metrics: prometheus.NewRegistry(), Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger,
 		Forgets: func(string) bool { return false },
 	})
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/ged188"
 )
 

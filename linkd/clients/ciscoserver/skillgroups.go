@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/ged188"
 	"google.golang.org/protobuf/proto"
@@ -48,8 +47,7 @@ func (c *conn) joinSkillGroups(r *fsmpb.Request, groups []string) error {
 // canJoin reports whether a log-on at the switch can name a group. BroadWorks has one log-on for all queues.
 func (c *conn) canJoin(group string) bool {
 	v := c.View()
-	sw, _ := v.Switch(c.o.Switch)
 	d, _ := v.Device(c.o.Switch, group)
-	takesGroups := !v.Emulates(c.o.Switch) || protocols.All.Named(sw.GetProtocol()).Softswitch
+	takesGroups := !v.Emulates(c.o.Switch) || c.Traits().Softswitch
 	return takesGroups && d.GetKind() == fsmpb.DeviceKind_ACD
 }

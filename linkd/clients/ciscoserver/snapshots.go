@@ -2,12 +2,12 @@ package ciscoserver
 
 import (
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/transport/ged188"
 )
 
 // fresh answers out of the state about an object, once what devices do is known.
-func (c *conn) fresh(m *ged188.Message, about clients.Object, devices []string, give func(*fsm.State)) {
+func (c *conn) fresh(m *ged188.Message, about auth.Object, devices []string, give func(*fsm.State)) {
 	c.Fresh(about, devices, give, func(err error) { c.refuse(m.InvokeID, statusOf(err)) })
 }
 
@@ -23,7 +23,7 @@ func (c *conn) snapshotDevice(m *ged188.Message) ged188.Status {
 	if device != c.device && c.services&ged188.ServiceAllEvents == 0 {
 		return ged188.FunctionNotAvailable
 	}
-	c.fresh(m, clients.Object{Device: device}, []string{device}, func(v *fsm.State) {
+	c.fresh(m, auth.Object{Device: device}, []string{device}, func(v *fsm.State) {
 		d, ok := v.Device(c.o.Switch, device)
 		if !ok {
 			c.refuse(m.InvokeID, ged188.InvalidDevice)
@@ -76,7 +76,7 @@ func (c *conn) snapshotCall(m *ged188.Message) ged188.Status {
 			devices = append(devices, x.Device)
 		}
 	}
-	c.fresh(m, clients.Object{Call: id}, devices, func(v *fsm.State) {
+	c.fresh(m, auth.Object{Call: id}, devices, func(v *fsm.State) {
 		call := live(v)
 		if call == nil {
 			c.refuse(m.InvokeID, ged188.InvalidCallID)

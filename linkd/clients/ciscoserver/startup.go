@@ -2,7 +2,7 @@ package ciscoserver
 
 import (
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/transport/ged188"
 )
 
@@ -52,7 +52,7 @@ func (c *conn) queryDevice(m *ged188.Message) ged188.Status {
 	if device == "" {
 		return ged188.RequiredDataMissing
 	}
-	c.fresh(m, clients.Object{Device: device}, nil, func(v *fsm.State) {
+	c.fresh(m, auth.Object{Device: device}, nil, func(v *fsm.State) {
 		if _, ok := v.Device(c.o.Switch, device); !ok {
 			c.refuse(m.InvokeID, ged188.InvalidDevice)
 			return

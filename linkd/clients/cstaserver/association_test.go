@@ -302,7 +302,7 @@ func TestStatusFilter(t *testing.T) {
 
 func TestHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := start(t, newCluster(t), Options{Options: clients.Options{Heartbeat: 30 * time.Second, Misses: 2}})
+		n := start(t, newCluster(t), Options{Heartbeat: 30 * time.Second, Misses: 2})
 		c := n.client(4)
 		c.send("0001", "<RequestSystemStatus/>")
 		c.expect("0001 <RequestSystemStatusResponse><systemStatus>normal</systemStatus></RequestSystemStatusResponse>")
@@ -331,7 +331,7 @@ func TestHeartbeats(t *testing.T) {
 // A client that answers nothing but sends something stays.
 func TestTrafficIsAnAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := start(t, newCluster(t), Options{Options: clients.Options{Heartbeat: 30 * time.Second, Misses: 1}})
+		n := start(t, newCluster(t), Options{Heartbeat: 30 * time.Second, Misses: 1})
 		c := n.client(4)
 		for range 20 {
 			c.send("0001", "<SystemStatus/>")

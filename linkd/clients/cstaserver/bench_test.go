@@ -13,8 +13,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 )
 
 // sink is the far end of a client that takes whatever comes, as a socket with
@@ -134,8 +133,8 @@ func BenchmarkFanOut(b *testing.B) {
 
 func fanOut(b *testing.B, entry, sessions int) {
 	cl := newCluster(b, "1000")
-	ln := instant.NewPipes()
-	n := serve(b, cl, Options{Options: clients.Options{MaxClients: 1000, Heartbeat: time.Hour}}, ln, nil)
+	ln := grouptest.NewPipes()
+	n := serve(b, cl, Options{MaxClients: 1000, Heartbeat: time.Hour}, ln, nil)
 	defer n.stop()
 	cl.Watch("1000")
 	sinks := make([]*sink, sessions)

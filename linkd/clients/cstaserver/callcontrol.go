@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 	"google.golang.org/protobuf/proto"
 )

@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/cstamap"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"github.com/holdline/holdline/transport/csta"
 )
 

@@ -16,16 +16,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/trace"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/linkd/clients/activity"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/cluster/failover"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
+	"github.com/holdline/holdline/linkd/internal/trace"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/lib/connlimit"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
 // node is one node's listener.
 type node struct {
+	activity activity.Register
 	waited   atomic.Int64 // for how long the oldest has waited for the log, ns
 	dead     atomic.Int32 // what it knows of the others' processes: alive, silent, or known to have ended
 	t        testing.TB
@@ -71,9 +74,9 @@ func def[T comparable](v *T, d T) {
 
 // start starts a node's listener that T-Servers reach through pipes, so that it
 // runs in a synctest bubble.
-func start(t testing.TB, cl *cluster, o Options, known ...clients.Known) *node {
+func start(t testing.TB, cl *cluster, o Options, known ...auth.Known) *node {
 	t.Helper()
-	ln := instant.NewPipes()
+	ln := grouptest.NewPipes()
 	return serve(t, cl, o, ln, ln.Dial, known...)
 }
 
@@ -99,14 +102,14 @@ func alone(r prometheus.Registerer) *conn {
 	return newConn(&clients.Conn{Count: count, Log: hclog.NewNullLogger()}, &Options{Edition: csta.Ed4}, new(Events))
 }
 
-func serve(t testing.TB, cl *cluster, o Options, ln net.Listener, dial func(string) net.Conn, known ...clients.Known) *node {
+func serve(t testing.TB, cl *cluster, o Options, ln net.Listener, dial func(string) net.Conn, known ...auth.Known) *node {
 	t.Helper()
 	return serveBeside(t, cl, new(Events), o, ln, dial, known...)
 }
 
 // serveBeside starts a listener of a node that may have others with these
 // Events.
-func serveBeside(t testing.TB, cl *cluster, events *Events, o Options, ln net.Listener, dial func(string) net.Conn, known ...clients.Known) *node {
+func serveBeside(t testing.TB, cl *cluster, events *Events, o Options, ln net.Listener, dial func(string) net.Conn, known ...auth.Known) *node {
 	t.Helper()
 	o.Switch = testSwitch
 	def(&o.Name, "tservers")
@@ -131,7 +134,7 @@ func serveBeside(t testing.TB, cl *cluster, events *Events, o Options, ln net.Li
 	pressure := clients.NewPressure(func() time.Duration { return time.Duration(n.waited.Load()) }, func() bool { return true })
 	n.listener, err = New(o, clients.Deps{
 		Node: "n1", Site: "east", Log: cl, Replica: cl, Role: n.role, Nodes: n, Known: known, Progress: n.progress, Gaps: new(clients.Gaps), Crossings: &n.crossings, Backlog: clients.NewBacklog(),
-		Notices: crowd.NewNotices(16), Metrics: n.counts, Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger,
+		Notices: connlimit.NewNotices(16), Metrics: n.counts, Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger, Activity: &n.activity,
 		Excluded: func(context.Context, string) bool { return n.dead.Load() == othersSilent },
 		Forgets:  func(protocol string) bool { return protocol == "broadworks" },
 	}, events)

@@ -13,7 +13,7 @@ import (
 )
 
 // probing is a listener that probes, and whose heartbeat does not come into a test.
-var probing = Options{Options: clients.Options{Heartbeat: 5 * time.Minute}}
+var probing = Options{Heartbeat: 5 * time.Minute}
 
 // status waits for a SystemStatus and returns its invoke ID.
 func (c *client) status(want string) string {
@@ -150,27 +150,24 @@ func TestProbesFollowEventsOneAtATime(t *testing.T) {
 	})
 }
 
-func TestNoProbesWithoutHeartbeatOrBelowTheLevel(t *testing.T) {
-	for level, o := range map[uint32]Options{fsm.LevelConfirmed: {}, fsm.LevelConfirmed - 1: probing} {
-		synctest.Test(t, func(t *testing.T) {
-			cl := newClusterAt(t, level, "1000")
-			n := start(t, cl, o)
-			c := n.client(4)
-			n.monitored(c, "1000")
-			c.expectEvents(cl.calls("1000", "1", 1))
-			time.Sleep(time.Minute)
-			c.quiet()
-			c.close()
-			synctest.Wait()
-			missed := cl.calls("1000", "1", 1)
-			d := n.client(4)
-			d.monitor("0001", "1000")
-			if d.expectEvents(missed); level == fsm.LevelConfirmed {
-				d.expectLost()
-			}
-			d.quiet()
-		})
-	}
+func TestNoProbesWithoutHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000")
+		n := start(t, cl, Options{})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		c.expectEvents(cl.calls("1000", "1", 1))
+		time.Sleep(time.Minute)
+		c.quiet()
+		c.close()
+		synctest.Wait()
+		missed := cl.calls("1000", "1", 1)
+		d := n.client(4)
+		d.monitor("0001", "1000")
+		d.expectEvents(missed)
+		d.expectLost()
+		d.quiet()
+	})
 }
 
 // The response to "disabled" confirms every event, so a planned move has no duplicates.
@@ -307,7 +304,7 @@ func TestSessionThatItsClientStoppedLeavesNoLoss(t *testing.T) {
 func TestSnapshotResumeByID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{Resume: clients.Snapshot}})
+		n := start(t, cl, Options{Resume: clients.Snapshot})
 		c := n.client(4)
 		c.session("", "1")
 		n.monitored(c, "1000")
@@ -405,19 +402,17 @@ func TestBERClientConfirms(t *testing.T) {
 
 func TestEventsAloneCommitNoPositionOfAClientThatConfirms(t *testing.T) {
 	for name, test := range map[string]struct {
-		level    uint32
 		responds bool
 		calls    int
 		commits  bool
 	}{
-		"confirms":        {fsm.MaxLevel, true, 1, false},
-		"burst":           {fsm.MaxLevel, true, clients.ProgressBurst, true},
-		"no response yet": {fsm.MaxLevel, false, 1, true},
-		"older level":     {fsm.LevelOneReplayRule - 1, true, 1, true},
+		"confirms":        {true, 1, false},
+		"burst":           {true, clients.ProgressBurst, true},
+		"no response yet": {false, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cl := newClusterAt(t, test.level, "1000")
+				cl := newCluster(t, "1000")
 				n := start(t, cl, probing)
 				c := n.client(4)
 				n.monitored(c, "1000")
@@ -446,7 +441,7 @@ func TestEventsAloneCommitNoPositionOfAClientThatConfirms(t *testing.T) {
 
 func TestEventsCommitThePositionOfAClientWithAPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cl := newClusterAt(t, fsm.MaxLevel, "1000")
+		cl := newCluster(t, "1000")
 		n := start(t, cl, probing)
 		c := n.client(4)
 		n.monitored(c, "1000")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -51,7 +51,7 @@ type conn struct {
 }
 
 func newConn(k *clients.Conn, o *Options, events *Events) *conn {
-	c := &conn{Conn: k, reader: reader{k: k}, o: o, events: events}
+	c := &conn{Conn: k, k: k, o: o, events: events}
 	c.application.c = c
 	c.speak(o.Edition)
 	if c.ber = relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs); c.ber != nil {
@@ -70,6 +70,8 @@ type inbound struct {
 	msg    csta.Message
 	info   csta.Info
 	body   []byte
+	// longestText is the length of the longest decoded text in XML, and 0 in BER.
+	longestText int
 }
 
 // reader reads the client's frames.
@@ -91,18 +93,35 @@ func (r *reader) Read(from *bufio.Reader) (any, error) {
 		return r.readBER(from)
 	}
 	f, err := csta.ReadFrame(from, r.body[:0], csta.MaxFrame)
-	if err != nil {
+	if err != nil && !csta.IsNotXML(err) {
 		return nil, r.failure(err)
 	}
 	r.body = f.Body
 	head := f.Header()
 	r.k.Trace.Heard(time.Now(), head[:], f.Body)
+	if err != nil {
+		r.k.Bad("not XML", err)
+		return malformedXML{invoke: f.InvokeID}, nil
+	}
 	m, info, err := r.decoder.Decode(f.Body)
 	if err != nil {
 		r.k.Bad("not well-formed", err)
-		return nil, fmt.Errorf("%w: %w", clients.ErrBad, err)
+		return malformedXML{f.InvokeID, info.Root}, nil
 	}
-	return r.received(inbound{f.InvokeID, m, info, bytes.Clone(f.Body)}), nil
+	return r.received(inbound{f.InvokeID, m, info, bytes.Clone(f.Body), r.decoder.LongestText()}), nil
+}
+
+// malformedXML is a message that could not be read. root is its name, if that is known.
+type malformedXML struct {
+	invoke uint16
+	root   string
+}
+
+// reject responds to a malformed request. The association continues.
+func (c *conn) reject(m malformedXML) {
+	if m.invoke != csta.EventInvokeID && !isResponse(&csta.UnknownMessage{Root: m.root}) && m.root != "CSTAErrorCode" {
+		c.fail(m.invoke, refuse(csta.ErrorOperation, csta.OpInvalidParameterValue))
+	}
 }
 
 // received reports a response to SystemStatus. A negative one also shows that the client read it.
@@ -121,7 +140,7 @@ func (r *reader) failure(err error) error {
 	case errors.As(err, &bad):
 		reason := map[csta.FrameReason]string{
 			csta.FrameFormat: "format indicator", csta.FrameShort: "short length", csta.FrameLong: "long frame",
-			csta.FrameInvokeID: "invoke ID", csta.FrameNotXML: "not XML",
+			csta.FrameInvokeID: "invoke ID",
 		}[bad.Reason]
 		r.k.Bad(reason, relay.ExplainFrame(err))
 		return fmt.Errorf("%w: %w", clients.ErrBad, err)

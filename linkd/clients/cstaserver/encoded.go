@@ -2,13 +2,14 @@ package cstaserver
 
 import (
 	"cmp"
+	"errors"
 	"sync"
 	"sync/atomic"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 	"google.golang.org/protobuf/proto"
@@ -143,6 +144,7 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 	}
 	e := c.encode(r)
 	if !e.sendable() {
+		c.reportUnsent(e.err)
 		return 0
 	}
 	for _, h := range to {
@@ -150,12 +152,21 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 		out, err := e.appendFrame(c.Out, c.ber, h.Monitor.ID, cstamap.LocalState(h.State), own)
 		if err != nil {
 			c.Log.Error("event not sent", "position", fsm.PositionOf(r.Position), "monitor", h.Monitor.Xref, "error", err)
+			c.reportUnsent(err)
 			continue
 		}
 		c.Out = out
 		n++
 	}
 	return n
+}
+
+// reportUnsent sends messagesLost in the place of an event that could not be written. err may be nil. An event that
+// the client's encoding does not have is no loss.
+func (c *conn) reportUnsent(err error) {
+	if err != nil && !errors.Is(err, cstaber.ErrNotCarried) {
+		c.TellStatus(fsm.StatusMessagesLost)
+	}
 }
 
 // encode gives a record as an event, which was encoded for the first client that received it.

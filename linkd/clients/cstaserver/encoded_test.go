@@ -11,7 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -23,8 +23,8 @@ func TestEncodedOnce(t *testing.T) {
 		cl, events := newCluster(t, "1000"), new(Events)
 		var nodes []*node
 		for _, name := range []string{"tservers", "others"} {
-			ln := instant.NewPipes()
-			nodes = append(nodes, serveBeside(t, cl, events, Options{Place: clients.Place{Name: name}}, ln, ln.Dial))
+			ln := grouptest.NewPipes()
+			nodes = append(nodes, serveBeside(t, cl, events, Options{Name: name}, ln, ln.Dial))
 		}
 		var clients []*client
 		var xrefs []string

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/prometheus/client_golang/prometheus"
 )

@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -16,7 +16,7 @@ func (c *conn) aboutDevice(invoke uint16, id csta.DeviceID, give func(*fsm.State
 	if device == "" {
 		return refuse(csta.ErrorOperation, csta.OpInvalidDeviceID)
 	}
-	c.fresh(invoke, clients.Object{Device: device}, []string{device}, func(v *fsm.State) {
+	c.fresh(invoke, auth.Object{Device: device}, []string{device}, func(v *fsm.State) {
 		d, ok := v.Device(c.o.Switch, device)
 		if !ok {
 			c.fail(invoke, refuse(csta.ErrorOperation, csta.OpInvalidDeviceID))
@@ -40,7 +40,7 @@ func forwarding(d *fsm.Device) csta.Message {
 func (c *conn) getAgentState(invoke uint16, m *csta.GetAgentState) *csta.ErrorCode {
 	group := cstamap.Number(m.AcdGroup)
 	if m.Device.IsZero() && group != "" {
-		c.fresh(invoke, clients.Object{Device: group}, nil, func(v *fsm.State) {
+		c.fresh(invoke, auth.Object{Device: group}, nil, func(v *fsm.State) {
 			var agents []*fsmpb.Agent
 			for d := range v.Devices(c.o.Switch) {
 				agents = append(agents, inGroup(d.Agents, group)...)

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/linkd/crash"
+	"github.com/holdline/holdline/linkd/cluster/crash"
 )
 
 // What a test's node knows of the process that has a client's earlier connection.

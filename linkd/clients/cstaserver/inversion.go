@@ -1,7 +1,7 @@
 package cstaserver
 
 import (
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 

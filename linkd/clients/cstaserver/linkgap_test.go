@@ -27,20 +27,17 @@ func (cl *cluster) repair(device string) {
 }
 
 func TestGapBetweenLinksIsReportedAfterTheResync(t *testing.T) {
-	for _, level := range []uint32{fsm.LevelGaps - 1, fsm.LevelGaps} {
-		synctest.Test(t, func(t *testing.T) {
-			cl := newClusterAt(t, level, "1000", "1001")
-			n := start(t, cl, Options{})
-			c := n.client(4)
-			n.monitored(c, "1000")
-			cl.claimAfterGap()
-			c.quiet()
-			if cl.Ready(); level == fsm.LevelGaps {
-				c.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
-			}
-			c.quiet()
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n := start(t, cl, Options{})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		cl.claimAfterGap()
+		c.quiet()
+		cl.Ready()
+		c.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
+		c.quiet()
+	})
 }
 
 func TestGapIsReportedAfterTheLastReplayOfAReturningClient(t *testing.T) {
@@ -108,7 +105,7 @@ func TestGapIsReportedToAClientThatDropsItsUnrepairedDevices(t *testing.T) {
 				cl.repair("1001")
 			}
 			time.Sleep(time.Duration(cl.View().Settings().UnclaimedMs) * time.Millisecond)
-			due, _ := cl.View().NextDeadline()
+			due, _ := fsm.NextDeadline(cl.View())
 			cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: fsmpb.DeadlineKind_UNCLAIMED_MONITORS, Key: due.Key, DueMs: due.DueMs}}})
 			d.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
 		})

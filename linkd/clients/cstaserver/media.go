@@ -3,7 +3,8 @@ package cstaserver
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -28,7 +29,7 @@ func (c *conn) media(in inbound) csta.Message {
 }
 
 // rightFor is the right that admits a request. The session checks its objects later.
-func (c *conn) rightFor(m csta.Message) clients.Right {
+func (c *conn) rightFor(m csta.Message) auth.Right {
 	switch m.(type) {
 	case *csta.PlayMessage, *csta.RecordMessage, *csta.Suspend, *csta.Resume, *csta.Stop, *csta.AssociateData, *csta.SingleStepConferenceCall:
 		if r, _, code := cstamap.Request(m); code == nil {

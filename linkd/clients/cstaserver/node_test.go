@@ -6,33 +6,28 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 )
 
 // cluster is a switch that says events.
 type cluster struct {
-	*instant.PBX
+	*grouptest.PBX
 	next []*fsmpb.Command // goes into the log together with what attaches a session
 }
 
 const (
-	testSwitch = instant.Switch
-	testLink   = instant.Link
+	testSwitch = grouptest.Switch
+	testLink   = grouptest.Link
 )
 
 // newCluster has a switch with a link that is up and in service.
 func newCluster(t testing.TB, devices ...string) *cluster {
-	return newClusterAt(t, fsm.MaxLevel, devices...)
+	return newClusterOf(t, 0, fsm.MaxLevel, devices...)
 }
 
-// newClusterAt is newCluster at a feature level.
-func newClusterAt(t testing.TB, level uint32, devices ...string) *cluster {
-	return newClusterOf(t, 0, level, devices...)
-}
-
-// newClusterOf is newClusterAt that was formed at a feature level; 0: by an older release.
+// newClusterOf is newCluster that was formed at a feature level; 0: by an older release.
 func newClusterOf(t testing.TB, formed, level uint32, devices ...string) *cluster {
-	cl := &cluster{PBX: instant.NewPBX(t, formed, level, devices...)}
+	cl := &cluster{PBX: grouptest.NewPBX(t, formed, level, devices...)}
 	cl.Twice()
 	return cl
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
 )
 
 // says has the switch tell its status.
@@ -21,7 +20,7 @@ func (cl *cluster) says(status string) {
 func TestOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t)
-		n := start(t, cl, Options{Options: clients.Options{Heartbeat: 30 * time.Second, Misses: 2}, StatusFirst: true})
+		n := start(t, cl, Options{Heartbeat: 30 * time.Second, Misses: 2, StatusFirst: true})
 		c := n.client(4)
 		c.expect("0000 " + statusNormal)
 		c.send("0000", "<SystemStatusResponse/>")

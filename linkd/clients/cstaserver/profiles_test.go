@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -34,7 +33,7 @@ func TestStatusIntervalSpacesHeartbeatsAndProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
 		cl.setOption("status_interval", "2m0s")
-		n := start(t, cl, Options{Options: clients.Options{Heartbeat: 30 * time.Second}})
+		n := start(t, cl, Options{Heartbeat: 30 * time.Second})
 		c := n.client(4)
 		n.monitored(c, "1000")
 		c.expectEvents(cl.calls("1000", "1", 1))

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/cluster/group/grouptest"
 )
 
 // The client finds its session on the next node only if both see its own address.
@@ -18,7 +18,7 @@ func TestProxysAcknowledgementIsNoDelivery(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cl, o, ln := newCluster(t, "1000"), probing, instant.NewPipes()
+				cl, o, ln := newCluster(t, "1000"), probing, grouptest.NewPipes()
 				o.Proxies = &clients.Proxies{From: []string{"198.51.100.0/24"}}
 				old := serve(t, cl, o, ln, func(client string) net.Conn {
 					nc := ln.Dial("198.51.100.1")

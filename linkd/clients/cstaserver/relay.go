@@ -10,8 +10,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -157,11 +158,11 @@ const (
 
 // intentOf gives the fields of a request that settle its outcome, the right that it needs, and
 // the objects that it needs that right for; none: the whole switch.
-func (c *conn) intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Request, clients.Right, []clients.Object) {
-	var objects []clients.Object
+func (c *conn) intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Request, auth.Right, []auth.Object) {
+	var objects []auth.Object
 	r, _, code := cstamap.Request(m)
 	if code == nil && what.Standard {
-		r.Private, r.Data, objects = nil, nil, clients.Objects(r)
+		r.Private, r.Data, objects = nil, nil, auth.Objects(r)
 	} else {
 		r = &fsmpb.Request{Service: fsmpb.Service_RELAYED}
 	}
@@ -169,7 +170,7 @@ func (c *conn) intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fs
 	_, wholeCall := m.(*csta.SnapshotCall)
 	for _, s := range what.Subjects {
 		call := c.callOf(s.Call)
-		o := clients.Object{Call: call, Device: cstamap.Number(csta.DeviceID{Value: s.Device})}
+		o := auth.Object{Call: call, Device: cstamap.Number(csta.DeviceID{Value: s.Device})}
 		if r.Service == fsmpb.Service_RELAYED && r.First == nil && r.Device == "" {
 			if call != 0 {
 				r.First = &fsmpb.Conn{Call: call, Device: o.Device}
@@ -183,23 +184,23 @@ func (c *conn) intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fs
 		objects = append(objects, o)
 	}
 	if len(what.Subjects) == 0 {
-		objects = append(objects, clients.Object{})
+		objects = append(objects, auth.Object{})
 	}
 	for _, call := range q.Calls { // wherever it stands
-		objects = append(objects, clients.Object{Call: call})
+		objects = append(objects, auth.Object{Call: call})
 	}
 	if agent, ok := m.(*csta.GetAgentState); ok {
 		r.Group = cstamap.Number(agent.AcdGroup)
 	}
 	switch {
 	case what.Kind == relay.Record:
-		return r, clients.MayRecord, objects
+		return r, auth.MayRecord, objects
 	case what.Kind == relay.Listen:
-		return r, clients.MayListen, objects
+		return r, auth.MayListen, objects
 	case what.Kind == relay.Query && len(what.Subjects) > 0:
-		return r, clients.MayMonitor, objects
+		return r, auth.MayMonitor, objects
 	}
-	return r, clients.MayControl, objects
+	return r, auth.MayControl, objects
 }
 
 // idle reports whether a device's stream has no call, so that its snapshot can reveal no stuck one.
@@ -261,11 +262,10 @@ func (c *conn) relayEvent(e *fsmpb.RelayedEvent, to []clients.Hearer) (n int) {
 		if e.Type == fsmpb.EventType_EVENT_UNKNOWN && !passesOther(h.Monitor, e.Name, c.o.Filter) {
 			continue
 		}
-		switch err := c.putVerbatim(csta.EventInvokeID, e.Verbatim, relay.Values{Monitor: h.Monitor.ID}); {
-		case err == nil:
+		if err := c.putVerbatim(csta.EventInvokeID, e.Verbatim, relay.Values{Monitor: h.Monitor.ID}); err != nil {
+			c.reportUnsent(err)
+		} else {
 			n++
-		case !errors.Is(err, cstaber.ErrNotCarried):
-			c.TellStatus(fsm.StatusMessagesLost)
 		}
 	}
 	return n
@@ -320,6 +320,10 @@ func (c *conn) relayResponse(in inbound) {
 		return
 	}
 	delete(c.relay.waiting, in.invoke)
+	if c.hasTooLongText(in) { // the link treats the request like one without a response
+		c.Log.Warn("response not relayed: a text is too long", "response", name, "bytes", in.longestText)
+		return
+	}
 	if q, body, code := c.cut(in); code == nil {
 		q.Epoch, q.Invoke = k.Epoch, k.Message.GetInvoke()
 		c.relayMute(q, body)
@@ -329,7 +333,7 @@ func (c *conn) relayResponse(in inbound) {
 // relayMute sends a message to the switch whose outcome the client does not receive.
 func (c *conn) relayMute(q *fsmpb.Relay, body []byte) {
 	c.Session.Relay(clients.Command{
-		Request: clients.Request{Name: q.Name, Asked: unanswerable{}}, Mute: true,
+		Name: q.Name, Asked: unanswerable{}, Mute: true,
 		Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{Service: fsmpb.Service_RELAYED, Relay: q}}},
 	}, body)
 }

@@ -13,7 +13,10 @@ import (
 )
 
 func relayedCluster(t *testing.T, devices ...string) *cluster {
-	cl := newCluster(t, devices...)
+	return withRelay(newCluster(t, devices...))
+}
+
+func withRelay(cl *cluster) *cluster {
 	cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{
 		Name: testSwitch, Settings: []*fsmpb.Option{{Name: "relay", Value: "true"}},
 	}}}})

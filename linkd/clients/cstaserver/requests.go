@@ -6,14 +6,19 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"github.com/holdline/holdline/transport/csta"
 )
 
 // Message implements clients.Dialect.
 func (c *conn) Message(message any) {
 	if c.ber != nil && c.acse(message) {
+		return
+	}
+	if m, ok := message.(malformedXML); ok {
+		c.reject(m)
 		return
 	}
 	in := message.(inbound)
@@ -50,7 +55,9 @@ func (c *conn) Message(message any) {
 	if !isBookkeeping(in.msg) && c.Relayed() {
 		handle = c.relayRequest
 	}
-	if code := handle(in); code != nil {
+	if c.hasTooLongText(in) {
+		c.fail(in.invoke, refuse(csta.ErrorSystemResource, csta.ResourceResourceLimitExceeded))
+	} else if code := handle(in); code != nil {
 		c.fail(in.invoke, code)
 	}
 }
@@ -126,17 +133,17 @@ func reads(m csta.Message) bool {
 }
 
 // right is what a client needs for a request.
-func right(m csta.Message) clients.Right {
+func right(m csta.Message) auth.Right {
 	switch m.(type) {
 	case *csta.MonitorStart, *csta.MonitorStop, *csta.ChangeMonitorFilter:
-		return clients.MayMonitor
+		return auth.MayMonitor
 	case *csta.RouteRegister, *csta.RouteRegisterCancel, *csta.RouteSelect, *csta.RouteReject, *csta.RouteEnd:
-		return clients.MayRoute
+		return auth.MayRoute
 	}
 	if reads(m) {
-		return clients.MayMonitor
+		return auth.MayMonitor
 	}
-	return clients.MayControl
+	return auth.MayControl
 }
 
 // maxMonitorData bounds the private data of a MonitorStart, in bytes: it is kept with the device.

@@ -11,7 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/secret"
+	"github.com/holdline/holdline/linkd/internal/secret"
 	"google.golang.org/protobuf/testing/protocmp"
 )
 
@@ -292,8 +292,10 @@ func TestSnapshotOfAnUnverifiedDevice(t *testing.T) {
 		cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: testSwitch, Device: "1000"}}})
 		begun := time.Now()
 		c.send("0043", "<SnapshotDevice><snapshotObject>1000</snapshotObject></SnapshotDevice>")
-		if f := c.next(); f.invoke != "0043" {
-			t.Fatal(f)
+		for f := c.next(); f.invoke != "0043"; f = c.next() {
+			if !strings.Contains(f.xml, "<SystemStatus ") { // The gap's report can follow the first response.
+				t.Fatal(f)
+			}
 		}
 		if d := time.Since(begun); d != time.Second {
 			t.Errorf("answered after %v", d)
@@ -359,8 +361,9 @@ func TestLongSnapshot(t *testing.T) {
 		for range 2 { // The first snapshot reveals a gap, and the second repairs it.
 			cl.Snapshot("7000", calls...)
 		}
-		c.hear()
-		c.expectLost()
+		for !strings.Contains(c.next().xml, "messagesLost") { // it follows the reconstructed events
+		}
+		c.status("normal")
 		c.send("0042", "<SnapshotDevice><snapshotObject>7000</snapshotObject></SnapshotDevice>")
 		c.expect("0042 <SnapshotDeviceResponse><crossRefIDorSnapshotData><serviceCrossRefID>1</serviceCrossRefID></crossRefIDorSnapshotData></SnapshotDeviceResponse>")
 		got := 0

@@ -152,7 +152,7 @@ func TestRepeatsAreThoseOfTheWindow(t *testing.T) {
 func TestWhatFollowsAStatusIsToldAgain(t *testing.T) {
 	for _, stays := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			cl := newClusterAt(t, fsm.LevelConfirmed-1, "1000")
+			cl := newCluster(t, "1000")
 			n := start(t, cl, Options{})
 			c := n.client(4)
 			n.monitored(c, "1000")
@@ -174,7 +174,6 @@ func TestWhatFollowsAStatusIsToldAgain(t *testing.T) {
 				}
 				c.hear()
 				cl.calls("1000", "1", 1) // so that there is something to count as delivered
-				after = nil
 			}
 			time.Sleep(time.Second)
 			c.hear()
@@ -182,9 +181,11 @@ func TestWhatFollowsAStatusIsToldAgain(t *testing.T) {
 			c.close()
 			d := n.client(4)
 			d.monitor("0001", "1000")
-			if got := d.hear(); !equal(got, after) {
-				t.Errorf("stays %v: heard\n%v\nwant\n%v", stays, got, after)
+			if !stays {
+				d.expectEvents(after)
 			}
+			d.expectLost() // The listener sends no probes, so the last events are unconfirmed either way.
+			d.quiet()
 		})
 	}
 }
@@ -236,7 +237,7 @@ func TestGapInAGap(t *testing.T) {
 func TestSnapshotResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{Resume: clients.Snapshot}})
+		n := start(t, cl, Options{Resume: clients.Snapshot})
 		c := n.client(4)
 		n.monitored(c, "1000")
 		c.close()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 )
 
 const violation = "<CSTAErrorCode><operation>securityViolation</operation></CSTAErrorCode>"
@@ -30,7 +31,7 @@ func startMonitor(device string) string {
 
 // Who isn't known hears why with the first thing that he wants, and nothing of it.
 func TestStrangerIsRefused(t *testing.T) {
-	closed := Options{Options: clients.Options{Strangers: clients.RefuseStrangers}}
+	closed := Options{Strangers: clients.RefuseStrangers}
 	for name, x := range map[string]struct{ ask, answer string }{
 		"association": {"<SystemRegister/>", violation},
 		"session": {`<StartApplicationSession><applicationInfo><applicationID>desk</applicationID></applicationInfo><requestedProtocolVersions/></StartApplicationSession>`,
@@ -82,7 +83,7 @@ func TestStrangerIsRefused(t *testing.T) {
 // A stranger that only keeps itself alive doesn't keep its place.
 func TestStrangerThatWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := start(t, newCluster(t), Options{Options: clients.Options{Strangers: clients.RefuseStrangers}})
+		n := start(t, newCluster(t), Options{Strangers: clients.RefuseStrangers})
 		begun := time.Now()
 		c := n.client(4)
 		c.quiet()
@@ -109,7 +110,7 @@ func TestStrangersByAge(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cl := newClusterOf(t, x.formed, fsm.MaxLevel, "1000")
-				n := start(t, cl, Options{Serve: clients.ServeAny, Options: clients.Options{Strangers: x.setting}})
+				n := start(t, cl, Options{Serve: clients.ServeAny, Strangers: x.setting})
 				if !x.serves {
 					n.role.set(false, true, false)
 					c := n.client(4)
@@ -133,7 +134,7 @@ func TestStrangersByAge(t *testing.T) {
 func TestWhoseClientsCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{Strangers: clients.RefuseStrangers}}, clients.Known{Name: "file", Addresses: []string{tserver1}})
+		n := start(t, cl, Options{Strangers: clients.RefuseStrangers}, auth.Known{Name: "file", Addresses: []string{tserver1}})
 		c := n.client(4)
 		n.monitored(c, "1000")
 		cl.name("file", tserver1, nil, nil)

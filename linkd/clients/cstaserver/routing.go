@@ -8,14 +8,14 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 
 // routing puts a router's message into the log.
 func (c *conn) routing(in inbound) *csta.ErrorCode {
 	invoke, m := in.invoke, in.msg
-	command := clients.Command{Request: clients.Request{Invoke: uint32(invoke), Name: m.Name()}, Ask: new(fsmpb.ClientCommand)}
+	command := clients.Command{Invoke: uint32(invoke), Name: m.Name(), Ask: new(fsmpb.ClientCommand)}
 	answer := func(id string, a *fsmpb.RouteAnswer) *csta.ErrorCode {
 		route, err := strconv.ParseUint(strings.TrimSpace(id), 10, 64)
 		if err != nil || !c.routes(route) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/linkd/internal/trace"
 )
 
 // kept is what the trace has of a node's clients, as frames. Events are written anew from the feed.

@@ -43,7 +43,7 @@ func TestScopes(t *testing.T) {
 		for dn, site := range map[string]string{"1000": "east", "2000": "west", "2001": "west"} {
 			cl.registered(dn, site)
 		}
-		atEast, everywhere := start(t, cl, Options{Options: clients.Options{Scope: clients.LocalScope}}), start(t, cl, Options{})
+		atEast, everywhere := start(t, cl, Options{Scope: clients.LocalScope}), start(t, cl, Options{})
 		local, whole := atEast.clientAt(tserver1, 4), everywhere.clientAt(tserver2, 4)
 		for _, dn := range []string{"1000", "2000", "2001"} {
 			atEast.monitored(local, dn)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
 )
 
 // Requests wait for a leader; without one they are refused in the end, and the
@@ -120,7 +119,7 @@ func TestSessionEnds(t *testing.T) {
 func TestConnectionEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{SessionLife: time.Minute, Heartbeat: time.Hour}})
+		n := start(t, cl, Options{SessionLife: time.Minute, Heartbeat: time.Hour})
 		c := n.client(4)
 		n.monitored(c, "1000")
 		time.Sleep(5 * time.Minute)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -114,8 +114,8 @@ func (c *conn) repeatSetups() {
 	}
 	for _, s := range due {
 		c.Session.Relay(clients.Command{
-			Request: clients.Request{Name: s.kind.Start, Asked: s},
-			Ask:     &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: proto.CloneOf(s.request)}},
+			Name: s.kind.Start, Asked: s,
+			Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: proto.CloneOf(s.request)}},
 		}, s.body)
 	}
 }

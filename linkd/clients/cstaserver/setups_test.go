@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 )
 
 // setupRig is a client of a relayed switch whose requests the test answers.

@@ -5,13 +5,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/clients/auth"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 
 // fresh gives an answer about a device or a call out of the state, once that is known to be
 // so of some devices.
-func (c *conn) fresh(invoke uint16, about clients.Object, devices []string, give func(*fsm.State)) {
+func (c *conn) fresh(invoke uint16, about auth.Object, devices []string, give func(*fsm.State)) {
 	c.Fresh(about, devices, give, func(err error) { c.fail(invoke, errorCode(err)) })
 }
 
@@ -90,7 +91,7 @@ func (c *conn) snapshotCall(invoke uint16, m *csta.SnapshotCall) *csta.ErrorCode
 			devices = append(devices, p.Device)
 		}
 	}
-	c.fresh(invoke, clients.Object{Call: id}, devices, func(v *fsm.State) {
+	c.fresh(invoke, auth.Object{Call: id}, devices, func(v *fsm.State) {
 		call, ok := c.liveCall(v, id)
 		if !ok {
 			c.fail(invoke, refuse(csta.ErrorOperation, csta.OpInvalidConnectionID))

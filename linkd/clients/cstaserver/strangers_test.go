@@ -122,7 +122,7 @@ func TestForeignNamespaces(t *testing.T) {
 func TestSilentCrowd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{MaxClients: 32}})
+		n := start(t, cl, Options{MaxClients: 32})
 		good := n.clientAt(tserver2, 4)
 		n.monitored(good, "1000")
 		var before runtime.MemStats
@@ -167,7 +167,7 @@ func TestSilentCrowd(t *testing.T) {
 // At the limit of clients that speak, further ones are turned away.
 func TestTooManyClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := start(t, newCluster(t), Options{Options: clients.Options{MaxClients: 2}})
+		n := start(t, newCluster(t), Options{MaxClients: 2})
 		for range 2 {
 			c := n.client(4)
 			c.send("0001", "<SystemStatus/>")
@@ -184,7 +184,7 @@ func TestTooManyClients(t *testing.T) {
 func TestIdleClientsMakeRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{Options: clients.Options{MaxClients: 8, MaxPerAddress: 8}})
+		n := start(t, cl, Options{MaxClients: 8, MaxPerAddress: 8})
 		n.monitored(n.clientAt(tserver2, 4), "1000")
 		first := n.client(4)
 		time.Sleep(time.Millisecond) // the others are younger
@@ -242,7 +242,7 @@ func TestSlowClientIsCutOff(t *testing.T) {
 // One host takes no more than its share, whatever its clients say.
 func TestCrowdOfOneHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := start(t, newCluster(t), Options{Options: clients.Options{MaxClients: 6, MaxPerAddress: 4}})
+		n := start(t, newCluster(t), Options{MaxClients: 6, MaxPerAddress: 4})
 		speak := func(from string) *client {
 			c := n.clientAt(from, 4)
 			c.quiet()

@@ -3,7 +3,7 @@ package cstaserver
 import (
 	"slices"
 
-	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 

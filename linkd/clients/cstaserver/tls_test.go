@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/auth"
 	"github.com/holdline/holdline/transport/raftnet/authority"
 )
 
@@ -51,10 +52,10 @@ func TestOverTLS(t *testing.T) {
 	}
 	var shown []tls.Certificate
 	cl := newCluster(t, "1000")
-	o := Options{Options: clients.Options{Strangers: clients.RefuseStrangers, MaxClients: 8, TLS: &clients.TLS{Cert: own.Cert, Key: own.Key, CA: own.CA}}}
+	o := Options{Strangers: clients.RefuseStrangers, MaxClients: 8, TLS: &clients.TLS{Cert: own.Cert, Key: own.Key, CA: own.CA}}
 	n := serve(t, cl, o, ln, func(string) net.Conn {
 		return tls.Client(plain(), &tls.Config{InsecureSkipVerify: true, Certificates: shown})
-	}, clients.Known{Name: "east", Certificates: []string{"ts1"}})
+	}, auth.Known{Name: "east", Certificates: []string{"ts1"}})
 
 	for range 20 { // more than there are places for
 		slow := plain()

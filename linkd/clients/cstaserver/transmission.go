@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 )
 
 // A transmission of call records gets a new cross reference on each link. The client keeps its first.

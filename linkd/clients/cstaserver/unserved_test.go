@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/clients/activity"
 )
 
 func TestRefusedMonitorEndsTheConnectionUnlessRetried(t *testing.T) {
@@ -29,4 +31,27 @@ func TestRefusedMonitorEndsTheConnectionUnlessRetried(t *testing.T) {
 			c.quiet()
 		})
 	}
+}
+
+func TestClientIsUnmonitoredUntilOneMonitorStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t, newCluster(t, "1000"), Options{})
+		c := n.client(4)
+		expect := func(want activity.Presence) {
+			t.Helper()
+			synctest.Wait()
+			if uses := n.activity.Uses(); len(uses) != 1 || uses[0].Presence != want {
+				t.Errorf("got %+v, want %s", uses, want)
+			}
+		}
+		refused := func() {
+			c.send("0043", "<MonitorStart><monitorObject><deviceObject>"+strings.Repeat("7", 300)+"</deviceObject></monitorObject></MonitorStart>")
+			c.next()
+		}
+		refused()
+		expect(activity.Unmonitored)
+		n.monitored(c, "1000")
+		refused()
+		expect(activity.Connected)
+	})
 }

@@ -9,8 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/drivers/cstamap/relay"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
@@ -88,7 +87,7 @@ func TestClientThatRespondsOnceStaysConnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
 		cl.setOption("client_responses", "optional")
-		c := start(t, cl, Options{Options: clients.Options{Heartbeat: time.Second}}).client(4)
+		c := start(t, cl, Options{Heartbeat: time.Second}).client(4)
 		c.quiet()
 		time.Sleep(10 * time.Second)
 		c.send("0001", "<RequestSystemStatus/>")

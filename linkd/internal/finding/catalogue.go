@@ -1,11 +1,14 @@
 package finding
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+)
 
 const misconfigured = "configurationOrCustomizationError"
 
-// The catalogue. docs/guides/monitoring.md explains each kind. Add a new row at the end, because the
-// released constants of package operator are row numbers.
+// The catalogue. docs/guides/monitoring.md explains each kind.
 var (
 	LinkLost             = define(Kind{Name: "link_lost", Cause: "communicationsSubsystemFailure"})
 	LinkSilent           = define(Kind{Name: "link_silent", Cause: "excessiveResponseTime"})
@@ -13,7 +16,7 @@ var (
 	SwitchOutOfService   = define(Kind{Name: "switch_out_of_service", Cause: "outOfService"})
 	SwitchImpaired       = define(Kind{Name: "switch_impaired", Cause: "performanceDegraded"})
 	DevicesUnheard       = define(Kind{Name: "devices_unheard", Cause: "informationMissing"})
-	StuckCallsCleared    = define(Kind{Name: "stuck_calls_cleared", Cause: "informationMissing"})
+	StuckCallsCleared    = define(Kind{Name: fsm.StuckCallsCleared, Cause: "informationMissing"})
 	NodeUnreachable      = define(Kind{Name: "node_unreachable", Cause: "unavailable"})
 	NodeNotReady         = define(Kind{Name: "node_not_ready", Cause: "underlyingResourceUnavailable", Passes: true, StopsEdge: true})
 	NodeBehind           = define(Kind{Name: "node_behind", Cause: "delayedInformation", StopsEdge: true})
@@ -54,6 +57,7 @@ var (
 	GroupsOpen           = define(Kind{Name: "groups_open", Cause: misconfigured})
 	AssumptionBroken     = define(Kind{Name: "assumption_broken", Cause: "timingProblem"})
 	AliasMissing         = define(Kind{Name: "alias_missing", Cause: misconfigured})
+	WrapUpMissing        = define(Kind{Name: "wrap_up_missing", Cause: misconfigured})
 	PublicNumbersMissing = define(Kind{Name: "public_numbers_missing", Cause: misconfigured})
 	ModuleMissing        = define(Kind{Name: "module_missing", Cause: misconfigured})
 	Overloaded           = define(Kind{Name: "overloaded", Cause: "congestion", Passes: true})
@@ -71,7 +75,7 @@ var (
 	ClientUnprotected    = define(Kind{Name: "client_unprotected", Cause: misconfigured, Scope: Clients})
 	LinkEventless        = define(Kind{Name: "link_eventless", Cause: "lossOfSignal"})
 	MoveWaiting          = define(Kind{Name: "move_waiting", Cause: "delayedInformation"})
-	ClientLostEvents     = define(Kind{Name: "client_lost_events", Cause: "informationMissing"})
+	ClientLostEvents     = define(Kind{Name: fsm.ClientLostEvents, Cause: "informationMissing"})
 	LoginFailing         = define(Kind{Name: "login_failing", Cause: "authenticationFailure"})
 	SwitchPending        = define(Kind{Name: "switch_pending", Cause: misconfigured})
 	ClientsUnserved      = define(Kind{Name: "clients_unserved", Cause: "outOfService", Scope: Clients, Grace: 45 * time.Second})
@@ -90,5 +94,6 @@ var (
 	EventsLost           = define(Kind{Name: "events_lost", Cause: "informationMissing", Scope: Promises, Incident: true})
 	ClientEncoding       = define(Kind{Name: "client_encoding", Cause: misconfigured, Scope: Clients})
 	ControllerRefused    = define(Kind{Name: "controller_refused", Cause: misconfigured, Problem: true})
+	UpgradeBlocked       = define(Kind{Name: "upgrade_blocked", Cause: "versionMismatch"})
 	HistoryReplaced      = define(Kind{Name: "history_replaced", Cause: "databaseInconsistency"})
 )

@@ -117,3 +117,6 @@ func IsExcluded(m *apipb.Member) bool {
 
 // IsStalledDisk reports whether a finding's node stores nothing. DiskStalled is only that node's own alarm.
 func IsStalledDisk(f *apipb.Finding) bool { return DiskSlow.Matches(f) && f.Health == Unhealthy }
+
+// IsFullDisk reports whether a finding's node can exit at its next write, and may then not start again.
+func IsFullDisk(f *apipb.Finding) bool { return DiskNearlyFull.Matches(f) && f.Health == Unhealthy }

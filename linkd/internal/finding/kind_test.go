@@ -3,7 +3,6 @@ package finding
 import (
 	"testing"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -14,11 +13,6 @@ func TestEachNameHasOneRow(t *testing.T) {
 			t.Errorf("%+v is a duplicate, or has no cause", k)
 		}
 		seen[k.Name] = true
-	}
-	for _, name := range []string{fsm.StuckCallsCleared, fsm.ClientLostEvents} {
-		if !seen[name] {
-			t.Errorf("the state machine's alarm %s has no row", name)
-		}
 	}
 }
 

@@ -15,3 +15,10 @@ func Of(nc net.Conn) Length {
 	}
 	return nil
 }
+
+// IsWindowClosed reports whether the written bytes wait only because the peer's receive window is full. The
+// peer's TCP then responds, so the connection is intact. It is false unless nc is a TCP socket on Linux.
+func IsWindowClosed(nc net.Conn) bool {
+	tcp, ok := nc.(*net.TCPConn)
+	return ok && isWindowClosed(tcp)
+}

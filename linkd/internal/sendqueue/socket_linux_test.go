@@ -20,6 +20,9 @@ func TestLengthCountsBytesThatThePeerCannotTake(t *testing.T) {
 	if n, known := length(); n != 0 || !known {
 		t.Errorf("a new socket has %d bytes, known %t", n, known)
 	}
+	if IsWindowClosed(c) {
+		t.Error("a new socket's window is closed")
+	}
 	for written := 0; err == nil || written == 0; { // until the buffers are full
 		var n int
 		_ = c.SetWriteDeadline(time.Now().Add(20 * time.Millisecond))
@@ -28,6 +31,11 @@ func TestLengthCountsBytesThatThePeerCannotTake(t *testing.T) {
 	}
 	if n, _ := length(); n == 0 {
 		t.Error("a blocked socket has no unacknowledged bytes")
+	}
+	for deadline := time.Now().Add(time.Minute); !IsWindowClosed(c); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the window of a peer that does not read is open")
+		}
 	}
 	c.Close()
 	if _, known := length(); known {

@@ -5,3 +5,5 @@ package sendqueue
 import "net"
 
 func ofSocket(*net.TCPConn) Length { return nil }
+
+func isWindowClosed(*net.TCPConn) bool { return false }

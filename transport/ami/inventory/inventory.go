@@ -58,7 +58,11 @@ func Read(ctx context.Context, conn net.Conn, o ami.Options) (rows Lists, err er
 	}
 	rows = slices.Concat(rows, callerIDs, contexts)
 	missing, err := readModules(client, rows)
-	return append(rows, missing...), err
+	if err != nil {
+		return nil, err
+	}
+	obstacles, err := readObstacles(client, rows)
+	return slices.Concat(rows, missing, obstacles), err
 }
 
 // memberPhone returns the device of a row that is a queue member with a numeric endpoint; otherwise "".

@@ -3,6 +3,7 @@ package inventory
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -30,13 +31,14 @@ var modules = []struct {
 
 // Problem completes "Asterisk ..." for a missing module.
 func (m Module) Problem() string {
-	text := "has not loaded " + string(m)
+	var text strings.Builder
+	text.WriteString("has not loaded " + string(m))
 	for _, x := range modules {
 		if x.name == m {
-			text += ", which Holdline needs to " + x.purpose
+			text.WriteString(", which Holdline needs to " + x.purpose)
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Remedy describes how to load a module.

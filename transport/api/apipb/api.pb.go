@@ -845,7 +845,7 @@ type ClientStatus struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Configured    bool                   `protobuf:"varint,2,opt,name=configured,proto3" json:"configured,omitempty"` // it has a client block
 	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`              // as in ClientInfo
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`            // connected, active (a recent request), silent (it does not respond), unreachable (its node is) or away
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`            // connected, active (a recent request), silent (it does not respond), unmonitored (all its monitors were refused), unreachable (its node is) or away
 	Node          string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`              // empty: unknown
 	Listener      string                 `protobuf:"bytes,6,opt,name=listener,proto3" json:"listener,omitempty"`      // empty: unknown
 	Proxied       bool                   `protobuf:"varint,7,opt,name=proxied,proto3" json:"proxied,omitempty"`       // it connects with the PROXY protocol
@@ -4534,6 +4534,7 @@ type DeviceInfo struct {
 	OutBecause    string                 `protobuf:"bytes,24,opt,name=out_because,json=outBecause,proto3" json:"out_because,omitempty"` // why it is out of service
 	UserId        string                 `protobuf:"bytes,65,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // its BroadWorks user, if that is not ID@domain
 	DisplayName   string                 `protobuf:"bytes,66,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
+	WrapUp        string                 `protobuf:"bytes,67,opt,name=wrap_up,json=wrapUp,proto3" json:"wrap_up,omitempty"` // the wrap-up time of an Asterisk's queue, such as 15s
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4746,6 +4747,13 @@ func (x *DeviceInfo) GetUserId() string {
 func (x *DeviceInfo) GetDisplayName() string {
 	if x != nil {
 		return x.DisplayName
+	}
+	return ""
+}
+
+func (x *DeviceInfo) GetWrapUp() string {
+	if x != nil {
+		return x.WrapUp
 	}
 	return ""
 }
@@ -5547,6 +5555,7 @@ func (x *SetupChange) GetHow() string {
 type ExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`
+	WithoutDns    bool                   `protobuf:"varint,2,opt,name=without_dns,json=withoutDns,proto3" json:"without_dns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5586,6 +5595,13 @@ func (x *ExportRequest) GetRead() *Read {
 		return x.Read
 	}
 	return nil
+}
+
+func (x *ExportRequest) GetWithoutDns() bool {
+	if x != nil {
+		return x.WithoutDns
+	}
+	return false
 }
 
 type ExportResponse struct {
@@ -10915,7 +10931,7 @@ const file_api_proto_rawDesc = "" +
 	"\x0fDevicesResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
 	"\adevices\x18\x02 \x03(\v2\x1b.holdline.api.v1.DeviceInfoR\adevices\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\"\xb4\x06\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\xcd\x06\n" +
 	"\n" +
 	"DeviceInfo\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
@@ -10948,7 +10964,8 @@ const file_api_proto_rawDesc = "" +
 	"\vout_because\x18\x18 \x01(\tR\n" +
 	"outBecause\x12\x17\n" +
 	"\auser_id\x18A \x01(\tR\x06userId\x12!\n" +
-	"\fdisplay_name\x18B \x01(\tR\vdisplayName\"I\n" +
+	"\fdisplay_name\x18B \x01(\tR\vdisplayName\x12\x17\n" +
+	"\awrap_up\x18C \x01(\tR\x06wrapUp\"I\n" +
 	"\n" +
 	"SignOnInfo\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x12\n" +
@@ -11005,9 +11022,11 @@ const file_api_proto_rawDesc = "" +
 	"\vSetupChange\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x12\n" +
 	"\x04what\x18\x02 \x01(\tR\x04what\x12\x10\n" +
-	"\x03how\x18\x03 \x01(\tR\x03how\":\n" +
+	"\x03how\x18\x03 \x01(\tR\x03how\"[\n" +
 	"\rExportRequest\x12)\n" +
-	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\"X\n" +
+	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x1f\n" +
+	"\vwithout_dns\x18\x02 \x01(\bR\n" +
+	"withoutDns\"X\n" +
 	"\x0eExportResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"*\n" +

@@ -11,7 +11,7 @@ import (
 	"net"
 
 	"github.com/holdline/holdline/transport/csta"
-	"github.com/holdline/holdline/transport/iolock"
+	"github.com/holdline/holdline/transport/lib/iolock"
 )
 
 // Bridge is a BER connection that is read and written in the frames of CSTA XML, for simulators

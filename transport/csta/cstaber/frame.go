@@ -119,17 +119,25 @@ func readMore(r io.Reader, buf []byte, n int) ([]byte, error) {
 	return buf, err
 }
 
-// readBare reads one element. Only its own lengths tell where it ends.
-func readBare(r io.Reader, buf []byte) (_ []byte, err error) {
+// maxSkipped is the length beyond which a message without a prefix is taken for wrong framing.
+const maxSkipped = 16 << 20
+
+// readBare reads one element. Only its own lengths tell where it ends. It keeps just the first MaxMessage bytes,
+// so a longer message is malformed for the caller, and the next one can be read.
+func readBare(r *bufio.Reader, buf []byte) (_ []byte, err error) {
+	total := 0
 	more := func(n int) (last byte) {
-		if err == nil && len(buf)+n > MaxMessage {
+		if total += n; err == nil && total > maxSkipped {
 			err = &FrameError{}
 		}
-		if err != nil {
-			return 0
+		for ; n > 0 && err == nil; n-- {
+			if last, err = r.ReadByte(); err == io.EOF {
+				err = io.ErrUnexpectedEOF
+			} else if len(buf) < MaxMessage {
+				buf = append(buf, last)
+			}
 		}
-		buf, err = readMore(r, buf, n)
-		return buf[len(buf)-1]
+		return last
 	}
 	for open := 0; err == nil; {
 		first := more(1)
@@ -143,16 +151,14 @@ func readBare(r io.Reader, buf []byte) (_ []byte, err error) {
 			open--
 		case length > 0x80:
 			count := length & 0x7f
-			for length = 0; count > 0 && length <= MaxMessage; count-- {
-				length = length<<8 | int(more(1))
+			for length = 0; count > 0; count-- {
+				length = min(length, maxSkipped>>8)<<8 | int(more(1))
 			}
 			fallthrough
 		default:
 			more(length)
 		}
-		if open > MaxDepth {
-			err = &FrameError{}
-		} else if open == 0 {
+		if open == 0 {
 			break
 		}
 	}

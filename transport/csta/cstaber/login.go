@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/lib/textfile"
 )
 
 // Login is the name and password of an association.
@@ -15,7 +15,7 @@ type Login struct{ User, Password string }
 // ReadLogins reads a file of lines "name:password". It skips empty lines and those that start
 // with #. Errors never quote the file.
 func ReadLogins(file string) ([]Login, error) {
-	content, err := textfile.ReadLines(file)
+	content, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("read login_file: %w", err)
 	}

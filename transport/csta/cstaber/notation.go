@@ -162,7 +162,7 @@ var standard = sync.OnceValue(func() *schema {
 			p.statement()
 		}
 	}
-	p.add(&form{field: field{layout: p.types["Failure"], name: errorName}, apdu: apduError, code: codeFailure})
+	p.add(&form{layout: p.types["Failure"], name: errorName, apdu: apduError, code: codeFailure})
 	p.unknown = &field{layout: p.types["any"], name: "unknown"}
 	p.connection = &field{layout: p.types["Connection"], name: "connection"}
 	p.extensions = &field{layout: p.types["extensions"], name: "extensions"}
@@ -215,7 +215,7 @@ func (p *notation) statement() {
 		f := &form{apdu: apduInvoke, code: int64(p.number(p.next()))}
 		f.name, f.layout = p.next(), p.layout()
 		if !p.skip("-") {
-			f.response = p.add(&form{field: field{layout: p.layout(), name: f.name + "Response"}, apdu: apduResult, code: f.code})
+			f.response = p.add(&form{layout: p.layout(), name: f.name + "Response", apdu: apduResult, code: f.code})
 		}
 		p.services[f.code] = p.add(f)
 	default:

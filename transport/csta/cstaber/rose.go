@@ -36,6 +36,26 @@ var (
 // Is reports whether a message, without its frame's prefix, is BER rather than XML.
 func Is(message []byte) bool { return len(message) > 0 && (isROSE(message[0]) || isACSE(message[0])) }
 
+// NameOf returns as much of a malformed ROSE message's name as its envelope shows: the name of a request,
+// "Event", "Response" or "CSTAErrorCode". It is empty if a request cannot be distinguished from an event.
+func NameOf(message []byte) string {
+	var v envelope
+	_ = readEnvelope(&v, message) // the fault can lie behind the operation code
+	switch service := standard().services[v.code]; {
+	case v.apdu == apduResult:
+		return "Response"
+	case v.apdu == apduError, v.apdu == apduReject:
+		return errorName
+	case !v.hasCode:
+		return ""
+	case v.code == codeEvent:
+		return "Event"
+	case service != nil:
+		return service.name
+	}
+	return fmt.Sprintf("Operation%d", uint64(v.code))
+}
+
 func isROSE(first byte) bool { return first >= apduInvoke && first <= apduReject }
 
 // envelope is the ROSE part of a message.
@@ -147,8 +167,8 @@ func errorOfReject(code int64) *csta.CSTAErrorCode {
 // vendorsForm describes an operation or an event that the standard does not have.
 func (s *schema) vendorsForm(apdu byte, code int64, name string, args ...any) *form {
 	return &form{
-		field: field{layout: s.unknown.layout, name: fmt.Sprintf(name, args...)},
-		apdu:  apdu, code: code, binding: func() *binding { return nil },
+		layout: s.unknown.layout, name: fmt.Sprintf(name, args...),
+		apdu: apdu, code: code, binding: func() *binding { return nil },
 	}
 }
 

@@ -73,7 +73,7 @@ func (d *Decoder) Cut(message []byte, secrets, dialled bool) (Template, error) {
 	if isACSE(d.apdu) {
 		return Template{}, &SyntaxError{0, "an ACSE message cannot be relayed"}
 	}
-	c := cutter{Decoder: d, Template: Template{Name: d.form.name}, secrets: secrets, dialled: dialled}
+	c := cutter{Decoder: d, Name: d.form.name, secrets: secrets, dialled: dialled}
 	d.out = binary.AppendVarint(append(d.out[:0], 0, d.apdu), d.code)
 	if len(d.nodes) > 0 {
 		c.node(0, false)

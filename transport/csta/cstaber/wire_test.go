@@ -88,8 +88,8 @@ func TestReadFrame_Unframed(t *testing.T) {
 		t.Errorf("indefinite lengths: %x, %v", got, err)
 	}
 	for name, endless := range map[string][]byte{
-		"nesting": bytes.Repeat([]byte{0xa1, 0x80}, 100), "length": unhex(t, "A1 84 7FFFFFFF"),
-		"elements": append([]byte{0xa1, 0x80}, bytes.Repeat([]byte{5, 0}, MaxMessage)...),
+		"length":   unhex(t, "A1 84 7FFFFFFF"),
+		"elements": append([]byte{0xa1, 0x80}, bytes.Repeat(append([]byte{4, 100}, make([]byte, 100)...), maxSkipped/100)...),
 	} {
 		if _, err := FramingNone.ReadFrame(reader(endless), nil); !errors.As(err, new(*FrameError)) {
 			t.Errorf("endless %s: %v", name, err)
@@ -291,6 +291,36 @@ func TestTypedNumbers(t *testing.T) {
 		got, _ := e.Append(nil, 1, &csta.SnapshotDevice{SnapshotObject: csta.DeviceID{Value: device}})
 		if !bytes.HasSuffix(got, unhex(t, want)) {
 			t.Errorf("%s: got %X, want the end %s", device, got, want)
+		}
+	}
+}
+
+func TestBareMessageBeyondTheLimitsCostsOnlyItself(t *testing.T) {
+	next := unhex(t, consultation)
+	for name, message := range map[string][]byte{
+		"length":  append(unhex(t, "A1 83 020000"), make([]byte, 2<<16)...),
+		"nesting": append(bytes.Repeat([]byte{0xa1, 0x80}, 100), make([]byte, 200)...),
+	} {
+		in := bufio.NewReader(bytes.NewReader(append(message, next...)))
+		got, err := FramingNone.ReadFrame(in, nil)
+		if _, malformed := new(Decoder).Decode(got); err != nil || malformed == nil || len(got) > MaxMessage {
+			t.Errorf("%s: read %d bytes with the error %v, and decoded them with %v", name, len(got), err, malformed)
+		}
+		if got, err := FramingNone.ReadFrame(in, nil); err != nil || !bytes.Equal(got, next) {
+			t.Errorf("%s: the next message is %x, %v", name, got, err)
+		}
+	}
+}
+
+func TestNameOfAMalformedMessage(t *testing.T) {
+	for message, want := range map[string]string{
+		"A1 08 020102 02014D 3000": "SnapshotDeviceData", "A1 08 020102 02014C 3005": "SnapshotCallData",
+		"A1 08 020102 020123 3000": "RouteEnd", "A1 08 020102 020122 3000": "RouteUsed",
+		"A1 08 020102 020115 3000": "Event", "A1 09 020102 02027530 3005": "Operation30000",
+		"A2 7F": "Response", "A3 7F": "CSTAErrorCode", "A1 7F 020102": "",
+	} {
+		if got := NameOf(unhex(t, message)); got != want {
+			t.Errorf("%s is named %q, want %q", message, got, want)
 		}
 	}
 }

@@ -38,6 +38,7 @@ type Tenant struct {
 	Version, Core string // of the server
 	FusionPBX     bool   // the server has its scripts
 	NoCallCenter  bool   // mod_callcenter is not loaded
+	NoConference  bool   // mod_conference is not loaded
 	// ChecksNumbers means that the context can be read, and has no route for an arbitrary number.
 	ChecksNumbers bool
 }
@@ -77,11 +78,12 @@ func Read(ctx context.Context, conn net.Conn, o Options) (*Tenant, error) {
 		t.UserContext = userContext(ctx, client, t.Stations[0], t.Domain)
 		t.Context = cmp.Or(o.Context, t.UserContext, t.Domain)
 	}
-	dialplan, err := client.Do(ctx, esl.LocateContext(t.Context))
+	results, err := client.Do(ctx, esl.LocateContext(t.Context), esl.API("module_exists mod_conference"))
 	if err != nil {
 		return nil, err
 	}
-	t.Version, t.Core, t.ChecksNumbers = client.Version, client.Core, esl.Unroutable(dialplan[0].Text, "#0#0#")
+	t.Version, t.Core, t.ChecksNumbers = client.Version, client.Core, esl.Unroutable(results[0].Text, "#0#0#")
+	t.NoConference = strings.TrimSpace(results[1].Text) == "false"
 	return t, nil
 }
 

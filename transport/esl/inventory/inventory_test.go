@@ -13,10 +13,8 @@ func TestTenantIsSelectedByDomain(t *testing.T) {
 	l := lists{
 		users:         []esl.Row{{"userid": "101", "domain": "acme.test", "context": "default"}, {"userid": "brian", "domain": "acme.test"}},
 		registrations: []esl.Registration{{User: "102", Domain: "acme.test"}, {User: "102", Domain: "acme.test"}},
-		CallCenter: esl.CallCenter{
-			Agents: []esl.Row{{"contact": "{a=b}user/103@acme.test"}, {"contact": "user/104@beta.test"}},
-			Queues: []esl.Row{{"name": "600@acme.test"}, {"name": "support@default"}, {"name": "601@beta.test"}},
-		},
+		Agents:        []esl.Row{{"contact": "{a=b}user/103@acme.test"}, {"contact": "user/104@beta.test"}},
+		Queues:        []esl.Row{{"name": "600@acme.test"}, {"name": "support@default"}, {"name": "601@beta.test"}},
 	}
 	describe := func(domain string) string {
 		tenant, err := l.tenant(Options{Domain: domain})
@@ -41,7 +39,7 @@ func TestTenantIsSelectedByDomain(t *testing.T) {
 }
 
 func TestFusionPBXDomainIsFoundByItsAgents(t *testing.T) {
-	l := lists{fusionPBX: true, CallCenter: esl.CallCenter{Agents: []esl.Row{{"contact": "{call_timeout=20}user/103@acme.test"}}}}
+	l := lists{fusionPBX: true, Agents: []esl.Row{{"contact": "{call_timeout=20}user/103@acme.test"}}}
 	tenant, err := l.tenant(Options{})
 	if err != nil || !tenant.FusionPBX || tenant.Context != "acme.test" {
 		t.Errorf("got %+v, %v; want FusionPBX with the context acme.test", tenant, err)

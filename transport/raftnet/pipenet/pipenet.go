@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdline/holdline/transport/iolock"
+	"github.com/holdline/holdline/transport/lib/iolock"
 )
 
 // Network is a set of addresses that can reach each other.

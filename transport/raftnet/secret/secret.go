@@ -116,14 +116,14 @@ func read(text, purpose string, keyOf func(seed []byte) (crypto.Signer, error)) 
 
 // seeds are what keys for a purpose are made of, one of each secret; there is at least one.
 func seeds(text, purpose string) (all [][]byte, err error) {
-	for line := range strings.Lines(text) {
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		raw, err := hex.DecodeString(line)
 		if err != nil || len(raw) != size {
-			return nil, fmt.Errorf("invalid secret: a line has %d characters instead of %d hexadecimal digits; generate one with linkctl secret new", len(line), 2*size)
+			return nil, fmt.Errorf("invalid secret: line %d has %d characters instead of %d hexadecimal digits; generate one with linkctl secret new", i+1, len(line), 2*size)
 		}
 		seed, err := hkdf.Key(sha256.New, raw, nil, purpose, ed25519.SeedSize)
 		if err != nil {

@@ -22,7 +22,7 @@ func TestHabits(t *testing.T) {
 		"caller's connection": {model.Habits{CallersConnection: true}, strings.NewReplacer("DeliveredEvent 1901", "DeliveredEvent 1900", "EstablishedEvent 1901", "EstablishedEvent 1900").Replace(both)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withRig(t, setup{Options: model.Options{Habits: c.habits}}, func(r *rig) {
+			withRig(t, setup{Habits: c.habits}, func(r *rig) {
 				conn := r.connect(1)
 				monitors := map[string]string{}
 				for _, d := range []string{"1900", "1901"} {
@@ -51,7 +51,7 @@ func TestHabits(t *testing.T) {
 // has left.
 func TestHabits_KeepCaller(t *testing.T) {
 	for keep, want := range map[bool]string{false: "1902", true: "1901"} {
-		withRig(t, setup{Options: model.Options{Habits: model.Habits{KeepCaller: keep}, MergeID: model.MergePrimary}}, func(r *rig) {
+		withRig(t, setup{Habits: model.Habits{KeepCaller: keep}, MergeID: model.MergePrimary}, func(r *rig) {
 			first := r.do(model.Move{Action: "dial", Device: "1901", To: "1902"})
 			r.do(model.Move{Action: "answer", Device: "1902", Call: first})
 			second := r.do(model.Move{Action: "consult", Device: "1901", Call: first, To: "1903"})
@@ -66,7 +66,7 @@ func TestHabits_KeepCaller(t *testing.T) {
 
 // A party outside is known by its number, and its connection by the trunk alone.
 func TestHabits_TrunkConnections(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Habits: model.Habits{TrunkConnections: true}}}, func(r *rig) {
+	withRig(t, setup{Habits: model.Habits{TrunkConnections: true}}, func(r *rig) {
 		c := r.connect(1)
 		c.monitor("1900")
 		call := r.do(model.Move{Action: "inbound", Device: "+19001", To: "1900"})
@@ -84,7 +84,7 @@ func TestHabits_TrunkConnections(t *testing.T) {
 
 // A caller who isn't identified has a connection all the same.
 func TestHabits_HideCallers(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Habits: model.Habits{HideCallers: true}}}, func(r *rig) {
+	withRig(t, setup{Habits: model.Habits{HideCallers: true}}, func(r *rig) {
 		c := r.connect(1)
 		c.monitor("1900")
 		call := r.do(model.Move{Action: "inbound", Device: "+19001", To: "1900"})

@@ -90,7 +90,7 @@ func TestResponseOvertakesALateMonitor(t *testing.T) {
 }
 
 func TestPauseHoldsTheTraffic(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Rate: 5}}, func(r *rig) {
+	withRig(t, setup{Rate: 5}, func(r *rig) {
 		changes := func(first func()) uint64 {
 			r.s.Locked(first)
 			before := r.s.Truth().Seq

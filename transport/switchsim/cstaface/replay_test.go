@@ -199,11 +199,11 @@ func TestReplay_FullMonitorsLeadToTheTruth(t *testing.T) {
 		opt  setup
 		link int
 	}{
-		{setup{Options: model.Options{Seed: 21}}, 1},
-		{setup{Options: model.Options{Seed: 22, MergeID: model.MergePrimary}, CSTA: Options{Rename: host.RenameDistinct}}, 2},
-		{setup{Options: model.Options{Seed: 23, MergeID: model.MergeSecondary}, CSTA: Options{Rename: host.RenameSwapped}}, 2},
-		{setup{Options: model.Options{Seed: 24}, CSTA: Options{Edition: 4, NoLinkage: true}}, 1},
-		{setup{Options: model.Options{Seed: 25}, CSTA: Options{Edition: 3, LateResponses: true}}, 1},
+		{setup{Seed: 21}, 1},
+		{setup{Seed: 22, MergeID: model.MergePrimary, CSTA: Options{Rename: host.RenameDistinct}}, 2},
+		{setup{Seed: 23, MergeID: model.MergeSecondary, CSTA: Options{Rename: host.RenameSwapped}}, 2},
+		{setup{Seed: 24, CSTA: Options{Edition: 4, NoLinkage: true}}, 1},
+		{setup{Seed: 25, CSTA: Options{Edition: 3, LateResponses: true}}, 1},
 	} {
 		opt := tt.opt
 		t.Run(fmt.Sprintf("seed %d %s %s", opt.Seed, opt.MergeID, opt.CSTA.Rename), func(t *testing.T) {

@@ -68,7 +68,7 @@ var statuses = []string{
 // flags is a sequence of optional booleans, named in one text, and of what comes after them.
 func flags(names string, more ...field) *shape {
 	s := seq()
-	for _, name := range strings.Fields(names) {
+	for name := range strings.FieldsSeq(names) {
 		s.fields = append(s.fields, opt(name, tBoolean))
 	}
 	s.fields = append(s.fields, more...)

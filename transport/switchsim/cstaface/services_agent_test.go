@@ -12,7 +12,7 @@ func agentEntry(body string) string {
 }
 
 func TestAgents_LogOnWorkAndLogOff(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Agents: 1}, CSTA: Options{NoLinkage: true}}, func(r *rig) {
+	withRig(t, setup{Agents: 1, CSTA: Options{NoLinkage: true}}, func(r *rig) {
 		c := r.connect(1)
 		ref := c.monitor("1900")
 		heard := func(name, more string) {
@@ -69,7 +69,7 @@ func TestAgents_LogOnWorkAndLogOff(t *testing.T) {
 }
 
 func TestAgents_WrapUpAfterAQueuedCall(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Agents: 1, Queues: 1}, CSTA: Options{NoLinkage: true}}, func(r *rig) {
+	withRig(t, setup{Agents: 1, Queues: 1, CSTA: Options{NoLinkage: true}}, func(r *rig) {
 		c := r.connect(1)
 		ref := c.monitor("7000")
 		call := r.do(model.Move{Action: "inbound", Device: "+15551112222", To: "7000"})

@@ -61,7 +61,7 @@ func TestCalls_PlainCallAsTheReferenceHasIt(t *testing.T) {
 }
 
 func TestCalls_MergersAsTheReferenceHasThem(t *testing.T) {
-	withRig(t, setup{Options: model.Options{MergeID: model.MergeSecondary}, CSTA: Options{NoLinkage: true}}, func(r *rig) {
+	withRig(t, setup{MergeID: model.MergeSecondary, CSTA: Options{NoLinkage: true}}, func(r *rig) {
 		c := r.connect(1)
 		first := r.do(model.Move{Action: "dial", Device: "1900", To: "1901"})
 		r.do(model.Move{Action: "answer", Device: "1901"})

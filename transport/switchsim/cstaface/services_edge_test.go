@@ -11,7 +11,7 @@ import (
 
 func TestMergers_WhatWasUnderWayGoesOn(t *testing.T) {
 	for _, merge := range []model.MergeID{model.MergePrimary, model.MergeSecondary} {
-		withRig(t, setup{Options: model.Options{MergeID: merge, Agents: 1, Queues: 1}, CSTA: Options{NoLinkage: true}}, func(r *rig) {
+		withRig(t, setup{MergeID: merge, Agents: 1, Queues: 1, CSTA: Options{NoLinkage: true}}, func(r *rig) {
 			c := r.connect(1)
 			c.ask("RouteRegister", "<routeingDevice>6001</routeingDevice>")
 			transfer := func(device, to string) string {
@@ -145,7 +145,7 @@ func TestWriter_EscapesToASCII(t *testing.T) {
 }
 
 func TestCalls_WithoutAnybodyWhoTalksAreOver(t *testing.T) {
-	withRig(t, setup{Options: model.Options{MergeID: model.MergePrimary}}, func(r *rig) {
+	withRig(t, setup{MergeID: model.MergePrimary}, func(r *rig) {
 		call := r.do(model.Move{Action: "inbound", Device: "+15551112222", To: "1900"})
 		r.do(model.Move{Action: "answer", Device: "1900"})
 		for _, ringing := range []string{"1901", "1902"} {

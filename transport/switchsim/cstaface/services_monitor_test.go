@@ -68,7 +68,7 @@ func TestMonitors_Objects(t *testing.T) {
 }
 
 func TestMonitors_CallTypeFollowsTheCall(t *testing.T) {
-	withRig(t, setup{Options: model.Options{MergeID: model.MergeSecondary}, CSTA: Options{NoLinkage: true}}, func(r *rig) {
+	withRig(t, setup{MergeID: model.MergeSecondary, CSTA: Options{NoLinkage: true}}, func(r *rig) {
 		c := r.connect(1)
 		first := r.do(model.Move{Action: "dial", Device: "1900", To: "1901"})
 		c.ask("MonitorStart", "<monitorObject>"+connID("callObject", first, "1900")+"</monitorObject>")
@@ -100,7 +100,7 @@ func TestMonitors_CallTypeFollowsTheCall(t *testing.T) {
 }
 
 func TestSnapshots_SayWhatIsSo(t *testing.T) {
-	withRig(t, setup{Options: model.Options{Seed: 1}}, func(r *rig) {
+	withRig(t, setup{Seed: 1}, func(r *rig) {
 		c := r.connect(1)
 		linkage := "<callLinkageData><globalCallData><globalCallLinkageID><globallyUniqueCallLinkageID>00000001000BBFD1</globallyUniqueCallLinkageID></globalCallLinkageID></globalCallData></callLinkageData>"
 		c.wantAnswer("SnapshotDevice", "<snapshotObject>1900</snapshotObject>", msg("SnapshotDeviceResponse", "<crossRefIDorSnapshotData><snapshotData></snapshotData></crossRefIDorSnapshotData>"))

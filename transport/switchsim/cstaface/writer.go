@@ -30,10 +30,9 @@ type writer struct {
 // message begins a message in the association's edition of CSTA. Names and values of its first elements may follow in turn;
 // empty ones are left out.
 func (a *association) message(root string, texts ...string) *writer {
-	w := &writer{root: root, dialect: dialect{
+	w := &writer{root: root,
 		edition: a.edition, link: a.link.Number, rename: a.f.opt.Rename, linkage: !a.f.opt.NoLinkage && a.edition >= 6,
-		habits: a.f.s.Model.Habits,
-	}}
+		habits: a.f.s.Model.Habits}
 	if !a.tapped {
 		w.numbers, w.vendor = a.f.numbers, a.f.opt.Vendor
 	}

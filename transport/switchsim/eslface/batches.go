@@ -75,9 +75,7 @@ func (t *tenant) batched(c *call, x *channel, command, arguments string) error {
 			x.set("variable_"+name, value)
 		}
 	case "uuid_setvar":
-		if strings.HasPrefix(arguments, "transfer_after_bridge ") {
-			x.afterBridge = decoded(arguments)
-		}
+		x.storeInline(arguments)
 	case "uuid_kill":
 		if x.consults != nil { // the model ends any other channel that a batch ends
 			return t.mergeConsultation(x, false)
@@ -91,6 +89,20 @@ func (t *tenant) batched(c *call, x *channel, command, arguments string) error {
 		return t.runInline(c, x, decoded(arguments))
 	}
 	return nil
+}
+
+// storeInline takes the arguments of a uuid_setvar. transfer_after_bridge has an inline, or names the variable that has.
+func (x *channel) storeInline(arguments string) {
+	name, value, _ := strings.Cut(arguments, " ")
+	switch text := decoded(value); {
+	case name == "holdline_next":
+		x.nextInline = decoded(text)
+	case name != "transfer_after_bridge":
+	case strings.HasSuffix(text, ":${holdline_next}"):
+		x.afterBridge = x.nextInline
+	default:
+		x.afterBridge = text
+	}
 }
 
 var entersRoom = regexp.MustCompile(`\|conference:holdline-([^+]+)`)
@@ -177,7 +189,11 @@ func (t *tenant) hearSteered(c *call, x *channel, ev *model.Event) bool {
 	case model.EvRetrieved:
 		if peer := x.peer; ev.Cause == "alternate" && peer != nil {
 			t.playMusic(peer)
-			t.rebridge(x, k.waiting)
+			if k.waiting.headers["variable_holdline_replaces"] == peer.id {
+				t.rebridge(k.waiting, x)
+			} else {
+				t.rebridge(x, k.waiting)
+			}
 			k.waiting = peer
 		}
 	case model.EvConnectionCleared:

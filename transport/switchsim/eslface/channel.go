@@ -49,6 +49,7 @@ type channel struct {
 	job      string     // Job-UUID of the originate that waits for its answer
 
 	afterBridge string // the inline dialplan in transfer_after_bridge
+	nextInline  string // the inline dialplan in holdline_next
 
 	created, destroyed time.Time
 }

@@ -100,12 +100,13 @@ func (f *Face) query(name, arguments string) string {
 }
 
 func (f *Face) dialplan() string {
-	numbers := `\+\d{3,}`
+	var numbers strings.Builder
+	numbers.WriteString(`\+\d{3,}`)
 	for _, d := range f.s.Model.Devices {
-		numbers += "|" + d.ID
+		numbers.WriteString("|" + d.ID)
 	}
 	return fmt.Sprintf(`<context name=%q><extension name="all"><condition field="destination_number" expression="^(%s)$">`+
-		`<action application="bridge" data="user/$1"></action></condition></extension></context>`+"\n", f.opt.Domain, numbers)
+		`<action application="bridge" data="user/$1"></action></condition></extension></context>`+"\n", f.opt.Domain, numbers.String())
 }
 
 // word matches an argument, which may be in single quotes.

@@ -113,7 +113,7 @@ var moves = map[string]move{
 	"data":   in(func(m *Model, c *Call, v Move) error { m.Calls.giveData(c, v.Device, v.data()); return nil }),
 
 	"private": of(func(m *Model, d *Device, v Move) error {
-		m.tellDevice(d, Event{Kind: EvPrivate, Data: Data{User: []byte(v.User)}})
+		m.tellDevice(d, Event{Kind: EvPrivate, User: []byte(v.User)})
 		return nil
 	}),
 	"service": of(func(m *Model, d *Device, v Move) error {

@@ -139,7 +139,7 @@ const (
 // New makes the switch of the options, which have their defaults, as it is at a time.
 func New(opt Options, now time.Time) *Model {
 	m := &Model{
-		Plan: Plan{Now: now}, Habits: opt.Habits, opt: opt, devices: map[string]*Device{},
+		Now: now, Habits: opt.Habits, opt: opt, devices: map[string]*Device{},
 		history: NewRing[*Event](historyLimit), ended: NewRing[EndedCall](EndedLimit),
 		Router: func(*Call, string) bool { return false }, Unrouted: func(*Call) {}, Forgotten: func(CallID) {},
 	}

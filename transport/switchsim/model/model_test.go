@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -98,9 +99,7 @@ func checkTransitions(t *testing.T, states map[Ref]State, ev *Event) {
 				delete(states, ref)
 			}
 		}
-		for ref, s := range moved {
-			states[ref] = s
-		}
+		maps.Copy(states, moved)
 	}
 	for _, l := range ev.Heard {
 		ref := Ref{id, l.Device}

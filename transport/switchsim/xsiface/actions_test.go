@@ -207,7 +207,7 @@ func TestXsi_Addresses(t *testing.T) {
 }
 
 func TestXsi_Transfers(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{MergeID: model.MergeSecondary}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{MergeID: model.MergeSecondary}, func(t *testing.T, r *xsiRig) {
 		d := r.desks("1900", "1901", "1902")
 		a, b, c := d[0], d[1], d[2]
 		ctx := t.Context()
@@ -432,7 +432,7 @@ func TestXsi_Reconnect(t *testing.T) {
 
 // A queued call that an agent declines goes back to the queue.
 func TestXsi_DeclinedCallBounces(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Agents: 1, Queues: 1, RoutePoints: 1}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Agents: 1, Queues: 1, RoutePoints: 1}, func(t *testing.T, r *xsiRig) {
 		l := r.listen(1, "set", "app", 1)
 		l.subscribe("7000", xsi.PackageCallCenterQueue)
 		l.subscribe("6000", xsi.PackageRoutePointQueue)

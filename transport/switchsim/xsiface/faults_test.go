@@ -54,7 +54,7 @@ func TestXsi_FailoverWithNotice(t *testing.T) {
 		"none":        nil,
 	} {
 		t.Run(string(notice), func(t *testing.T) {
-			withXsi(t, switchsim.Options{Options: model.Options{Seed: 3}}, func(t *testing.T, r *xsiRig) {
+			withXsi(t, switchsim.Options{Seed: 3}, func(t *testing.T, r *xsiRig) {
 				l := r.listen(1, "set", "app", 1)
 				_, other := failoverScene(t, r, l)
 				queued := r.s.Truth().Calls[2].ID
@@ -161,7 +161,7 @@ func TestXsi_FailoverAndControl(t *testing.T) {
 
 // Under load: what is lost and what is kept is as the fault says, and what the users are told afterwards is the truth.
 func TestXsi_FailoverUnderLoad(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Seed: 41, Agents: 40}, Place: host.Options{QueueFrames: 100000}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Seed: 41, Agents: 40, Place: host.Options{QueueFrames: 100000}}, func(t *testing.T, r *xsiRig) {
 		l := r.listen(1, "set", "app", 1)
 		l.subscribeAll()
 		r.s.SetRate(10)
@@ -286,7 +286,7 @@ func TestXsi_LostAndDoubledEvents(t *testing.T) {
 	withXsi(t, switchsim.Options{}, func(t *testing.T, r *xsiRig) {
 		l := r.listen(1, "set", "app", 1)
 		l.subscribe("1900", xsi.PackageDoNotDisturb)
-		numbers := xsi.NewSequences()
+		numbers := NewSequences()
 		toggles := 0
 		toggle := func() (arrivals []string) {
 			toggles++

@@ -23,23 +23,23 @@ type xsiReplica struct {
 	hooks       map[string]string
 	agents      map[string]string
 	entries     map[string][]string // call IDs
-	numbers     *xsi.Sequences
-	arrivals    map[xsi.Arrival]int
+	numbers     *Sequences
+	arrivals    map[Arrival]int
 	kinds       map[xsi.EventType]int
 }
 
 func newXsiReplica() *xsiReplica {
 	return &xsiReplica{
 		calls: map[string]map[string]xsi.Call{}, conferences: map[string][]string{}, hooks: map[string]string{},
-		agents: map[string]string{}, entries: map[string][]string{}, numbers: xsi.NewSequences(),
-		arrivals: map[xsi.Arrival]int{}, kinds: map[xsi.EventType]int{},
+		agents: map[string]string{}, entries: map[string][]string{}, numbers: NewSequences(),
+		arrivals: map[Arrival]int{}, kinds: map[xsi.EventType]int{},
 	}
 }
 
 func (x *xsiReplica) hear(t *testing.T, e *xsi.SubscriptionEvent) {
 	a, _ := x.numbers.Observe(e)
 	x.arrivals[a]++
-	if a == xsi.ArrivalRepeat {
+	if a == ArrivalRepeat {
 		return
 	}
 	user := e.Target()
@@ -261,8 +261,8 @@ func (l *listener) subscribeAll() {
 
 func TestXsi_EventsLeadToTheTruth(t *testing.T) {
 	for _, opt := range []switchsim.Options{
-		{Options: model.Options{Seed: 31}},
-		{Options: model.Options{Seed: 32, MergeID: model.MergePrimary}, Xsi: xsiface.Options{Cut: host.CutAnywhere}},
+		{Seed: 31},
+		{Seed: 32, MergeID: model.MergePrimary, Xsi: xsiface.Options{Cut: host.CutAnywhere}},
 	} {
 		t.Run(fmt.Sprint("seed ", opt.Seed), func(t *testing.T) {
 			opt.Agents, opt.Place.QueueFrames = 40, 100000
@@ -293,7 +293,7 @@ func TestXsi_EventsLeadToTheTruth(t *testing.T) {
 					r.s.SetRate(10)
 				}
 				r.clean(l)
-				if events < 3000 || x.arrivals[xsi.ArrivalGap] > 0 || r.s.Xsi().Waiting > 5 {
+				if events < 3000 || x.arrivals[ArrivalGap] > 0 || r.s.Xsi().Waiting > 5 {
 					t.Errorf("%d events, arrivals %v", events, x.arrivals)
 				}
 				for _, kind := range []xsi.EventType{

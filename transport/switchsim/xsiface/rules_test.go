@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim"
-	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -387,7 +386,7 @@ func TestXsi_OneByOne(t *testing.T) {
 
 // Load is shared by weight.
 func TestXsi_Weights(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Seed: 5}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Seed: 5}, func(t *testing.T, r *xsiRig) {
 		one := r.listen(1, "set", "app", 1)
 		two := r.listen(2, "set", "app", 1)
 		one.subscribe("1900", xsi.PackageDoNotDisturb)

@@ -5,14 +5,13 @@ import (
 	"testing/synctest"
 
 	"github.com/holdline/holdline/transport/switchsim"
-	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
 // A service that is set is told to whoever listens, and can be looked at; what a
 // request leaves out stays.
 func TestXsi_Services(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Agents: 10, Queues: 1}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Agents: 10, Queues: 1}, func(t *testing.T, r *xsiRig) {
 		l := r.listen(1, "set", "app", 1)
 		l.subscribe("1900", xsi.PackageDoNotDisturb, xsi.PackageCallForwardingAlways, xsi.PackageCallForwardingNoAnswer)
 		l.take()
@@ -44,7 +43,7 @@ func TestXsi_Services(t *testing.T) {
 
 // A client sets the state of an agent as it is told: one for all queues.
 func TestXsi_AgentIsSet(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Agents: 10, Queues: 1}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Agents: 10, Queues: 1}, func(t *testing.T, r *xsiRig) {
 		l := r.listen(1, "set", "app", 1)
 		l.subscribe("1003", xsi.PackageCallCenterAgent)
 		l.take()
@@ -74,7 +73,7 @@ func TestXsi_AgentIsSet(t *testing.T) {
 // What breaks the schema is a violation: an unknown state, a child that a service
 // doesn't have.
 func TestXsi_ServicesAreJudged(t *testing.T) {
-	withXsi(t, switchsim.Options{Options: model.Options{Agents: 10, Queues: 1}}, func(t *testing.T, r *xsiRig) {
+	withXsi(t, switchsim.Options{Agents: 10, Queues: 1}, func(t *testing.T, r *xsiRig) {
 		c := r.client(1)
 		r.refused("an unknown state", c.User("1003@pbx.example").SetAgent(t.Context(), xsi.CallCenter{State: "Busy"}), 400)
 		if n := len(r.s.Violations()); n != 1 {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/cstamap"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/drivers/cstamap"
+	"github.com/holdline/holdline/linkd/drivers/driver"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -55,7 +55,7 @@ func rebuild(m csta.Message) csta.Message {
 		return nil
 	}
 	anyConnection := &fsmpb.SwitchConn{Call: "1", Device: "1"}
-	rebuilt, err := cstamap.Message(&driver.Order{Request: r, Secret: secret, First: anyConnection, Second: anyConnection})
+	rebuilt, err := cstamap.Message(&driver.Request{Params: r, Secret: secret, First: anyConnection, Second: anyConnection})
 	if err != nil { // a media service, of which the decoder reads only the modelled fields
 		return m
 	}

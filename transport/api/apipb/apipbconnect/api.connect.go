@@ -5,12 +5,13 @@
 package apipbconnect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
-	apipb "github.com/holdline/holdline/transport/api/apipb"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+	apipb "github.com/holdline/holdline/transport/api/apipb"
 )
 
 // This is a compile-time assertion to ensure that this generated file and the connect package are

@@ -1,0 +1,2 @@
+// Package english writes counts and lists for linkctl's messages.
+package english

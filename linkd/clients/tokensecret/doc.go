@@ -1,0 +1,2 @@
+// Package tokensecret binds tokens to the cluster secret, so that a rotation revokes them.
+package tokensecret

@@ -1,9 +1,0 @@
-// Package silence is the rule for a connection on which the switch does not respond.
-//
-// TCP delivers every event of a switch that was paused or unreachable for some seconds. Silence therefore
-// proves no loss, and closing the connection causes one. A [Watch] keeps it until another connection does
-// better (wait.go), or has its events while a client's request could arrive late (requests.go).
-//
-// The driver reports its probes and their responses, and package links the other connections. This package
-// never sends anything.
-package silence

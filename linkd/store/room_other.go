@@ -1,8 +1,0 @@
-//go:build !linux
-
-package store
-
-import "errors"
-
-// Room isn't known here.
-func Room(string) (free, size uint64, err error) { return 0, 0, errors.ErrUnsupported }

@@ -1,3 +1,0 @@
-// Package crowd shares a port between the hosts that want it: it tells them apart, and keeps any
-// of them from taking all connections. It never reads what is sent on one.
-package crowd
