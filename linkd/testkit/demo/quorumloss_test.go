@@ -46,7 +46,7 @@ func openAllViews(t *testing.T, s *drill.Scene, demoURL string) *openViews {
 		b := first.newTab()
 		b.open("https://localhost:" + port + "/#" + v.address)
 		if len(o.views) == 0 {
-			b.until(`(document.getElementById("proceed-link")?.click(), who.open)`)
+			b.acceptCertificate()
 		}
 		o.views[v.name] = b
 	}
@@ -62,6 +62,16 @@ func openAllViews(t *testing.T, s *drill.Scene, demoURL string) *openViews {
 	o.dialog.until("(" + button("n3", "Drain") + ".click(), sure.open)")
 	o.awaitCurrent()
 	return o
+}
+
+// acceptCertificate leaves Chromium's certificate warning. Until that page has loaded, its link has no handler,
+// and a click is an error in the console.
+func (b *browser) acceptCertificate() {
+	b.t.Helper()
+	const link = `document.getElementById("proceed-link")`
+	b.until(`document.readyState == "complete" && ` + link + ` != null`)
+	b.eval(link + ".click()")
+	b.until("who.open")
 }
 
 func (b *browser) selectText(selector string) {
