@@ -29,7 +29,7 @@ func commandsCommand() *cli.Command {
 			&cli.StringFlag{Name: "sizes", Value: "tenth,full", Usage: "comma-separated `NAMES` of the sizes"},
 			&cli.StringFlag{Name: "paths", Value: "*", Usage: "comma-separated `PATTERNS` of the paths' names; a pattern without a match lists them"},
 			&cli.IntFlag{Name: "rounds", Value: 3, Usage: "repetitions of a quick path, whose median counts"},
-			&cli.DurationFlag{Name: "traffic", Value: 10 * time.Second, Usage: "duration of the calls before the first path, which fill the feed and the trace"},
+			&cli.DurationFlag{Name: "traffic", Value: 10 * time.Second, Usage: "duration of the calls before the first path, which fill the feed and the trace; the node's memory and disk writes are measured meanwhile"},
 			&cli.BoolFlag{Name: "profile", Usage: "write a CPU profile of each path; --linkd must be built from cmd/bench/linkdprofile"},
 		),
 		OnUsageError: usageError,
@@ -40,8 +40,8 @@ func commandsCommand() *cli.Command {
 // commandsOptions reads the flags.
 func commandsOptions(c *cli.Context, w *work) (o commands.Options, err error) {
 	o = commands.Options{Linkd: w.linkd, Rounds: c.Int("rounds"), Traffic: c.Duration("traffic"), Say: w.say}
-	if o.Rounds < 1 || o.Traffic < 0 {
-		return o, fmt.Errorf("%w: give at least one round, and no negative duration", errUsage)
+	if o.Rounds < 1 || o.Traffic <= 0 {
+		return o, fmt.Errorf("%w: give at least one round, and a positive duration", errUsage)
 	}
 	if o.Paths, err = commands.Select(strings.Split(c.String("paths"), ",")); err != nil {
 		return o, fmt.Errorf("%w: %w", errUsage, err)
@@ -104,10 +104,10 @@ func measureCommands(c *cli.Context) error {
 				return fmt.Errorf("baseline: %w", err)
 			}
 		}
-		if result.Figures, err = commands.Run(c.Context, own, size); err != nil {
+		if result.Measured, err = commands.Run(c.Context, own, size); err != nil {
 			return err
 		}
-		r.Results, tables = append(r.Results, result), append(tables, result.Table())
+		r.Results, tables = append(r.Results, result), append(tables, result.TrafficTable(), result.Table())
 	}
 	if err := w.publish("commands.json", r, r.Machine, tables); err != nil {
 		return err

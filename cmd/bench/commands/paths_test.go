@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/cmd/bench/scale"
 )
 
 func TestSelectAddsThePathsThatSetAStageUp(t *testing.T) {
@@ -68,7 +70,11 @@ func TestEveryCommandAndRouteHasAPath(t *testing.T) {
 func TestTableComparesWithTheBaseline(t *testing.T) {
 	r := Result{
 		Figures:  []Figure{{Path: "status", Node: 5, Linkctl: 20, Bytes: 7}, {Path: "calls", Error: "refused"}},
-		Baseline: []Figure{{Path: "status", Node: 100, Linkctl: 20}, {Path: "calls"}},
+		Traffic:  &scale.Result{Events: 200, Cores: []float64{0.5}, Memory: []int{90, 120, 100}, Written: 300, Snapshots: 2},
+		Baseline: Measured{Figures: []Figure{{Path: "status", Node: 100, Linkctl: 20}, {Path: "calls"}}},
+	}
+	if got, want := fmt.Sprint(r.TrafficTable().Rows), "[[measured 200 0.50 120 300 2]]"; got != want {
+		t.Errorf("the traffic's rows are %s, want %s", got, want)
 	}
 	table := r.Table()
 	if got := fmt.Sprint(table.Rows, table.Notes); got != "[[status 7 5 20 100 20 0.050 1.000]] [calls failed: refused]" || !r.Failed() {

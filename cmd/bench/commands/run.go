@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/cmd/bench/rig/measure"
+	"github.com/holdline/holdline/cmd/bench/scale"
 )
 
 // Options say which programs run which paths.
@@ -47,27 +48,35 @@ type Figure struct {
 	Error   string     `json:"error,omitempty"`
 }
 
+// Measured is the outcome of one pair of programs.
+type Measured struct {
+	Figures []Figure `json:"figures"`
+	// Traffic is nil if no path needs the centre.
+	Traffic *scale.Result `json:"traffic,omitempty"`
+}
+
 // Run measures the paths in a centre of one size. A path that fails has its error in its figure.
-func Run(ctx context.Context, o Options, size Size) (figures []Figure, err error) {
+func Run(ctx context.Context, o Options, size Size) (m Measured, err error) {
 	s := &site{Options: o, size: size}
 	defer s.close()
 	for i, p := range o.Paths {
 		if i == 0 || p.stage != o.Paths[i-1].stage {
 			if err := s.enter(ctx, p.stage); err != nil {
-				return figures, fmt.Errorf("set up the node for %s: %w", p.Name, err)
+				return m, fmt.Errorf("set up the node for %s: %w", p.Name, err)
 			}
 		}
 		f, err := s.measure(ctx, p)
 		if ctx.Err() != nil {
-			return figures, ctx.Err()
+			return m, ctx.Err()
 		}
 		if err != nil {
 			f.Error = err.Error()
 		}
 		o.Say("%s: %s: node %.0f ms, linkctl %.0f ms %s", size.Name, p.Name, f.Node, f.Linkctl, f.Error)
-		figures = append(figures, f)
+		m.Figures = append(m.Figures, f)
 	}
-	return figures, nil
+	m.Traffic = s.traffic
+	return m, nil
 }
 
 // slowRound is the node's CPU time above which a path is not repeated.

@@ -29,6 +29,7 @@ type site struct {
 	Options
 	size    Size
 	centre  *scale.Centre // nil until a stage needs it
+	traffic *scale.Result // of the centre, before its first path
 	cluster *holdline.Cluster
 	node    *holdline.Node
 	closers []func()
@@ -80,15 +81,17 @@ func (s *site) use(c *holdline.Cluster) { s.cluster, s.node, s.stillStarting = c
 
 func (s *site) startCentre(ctx context.Context) (err error) {
 	o := scale.Options{Linkd: s.Linkd, Dir: filepath.Join(s.Dir, "centre"), Profiles: s.Profiles, Say: s.Say}
-	size := scale.Size{Switches: switches, Agents: s.size.Agents, Rate: s.size.Rate}
+	size := scale.Size{Switches: switches, Agents: s.size.Agents, Rate: s.size.Rate, Name: s.size.Name, Steady: s.Traffic}
 	if s.centre, err = scale.StartCentre(ctx, o, size, s.size.Ended/switches); err != nil {
 		return err
 	}
 	s.closers = append(s.closers, s.centre.Close)
 	s.use(s.centre.Cluster())
-	if err := s.centre.RunTraffic(ctx, s.Traffic); err != nil {
+	traffic, err := s.centre.RunTraffic(ctx)
+	if err != nil {
 		return err
 	}
+	s.traffic = &traffic
 	added, err := linkctl("client add --token --switches * --may monitor,control,record,listen,delegate,archive bench").run(ctx, s)
 	if err != nil {
 		return err

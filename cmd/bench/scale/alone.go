@@ -2,7 +2,6 @@ package scale
 
 import (
 	"context"
-	"time"
 
 	"github.com/holdline/holdline/cmd/bench/rig/holdline"
 )
@@ -27,11 +26,13 @@ func (c *Centre) Cluster() *holdline.Cluster { return c.rig.cluster }
 // SwitchAddress returns the address of the first switch.
 func (c *Centre) SwitchAddress() string { return c.rig.switches[0].Address() }
 
-// RunTraffic lets calls begin and end for a time.
-func (c *Centre) RunTraffic(ctx context.Context, d time.Duration) error {
+// RunTraffic lets calls begin and end for the size's steady period, and returns the figures of that period.
+func (c *Centre) RunTraffic(ctx context.Context) (Result, error) {
 	c.rig.traffic(true)
 	defer c.rig.traffic(false)
-	return sleep(ctx, d)
+	res := Result{Size: c.rig.size}
+	err := c.rig.steady(ctx, c.rig.cluster.Nodes[0], &res)
+	return res, err
 }
 
 // Settle waits until every device is verified, and every T-Server has its monitors.

@@ -65,7 +65,8 @@ type Result struct {
 	Faults      Faults                `json:"faults"`
 }
 
-func (r Result) peak() int { return slices.Max(append([]int{0}, r.Memory...)) }
+// PeakMemory is the highest sample of Memory.
+func (r Result) PeakMemory() int { return slices.Max(append([]int{0}, r.Memory...)) }
 
 // cpuPerEntry is the nodes' CPU time in µs, periodic work included, for each entry of the Raft log.
 func (r Result) cpuPerEntry() float64 { return measure.Ratio(r.CPUPerEvent*r.Events, r.Entries) }
@@ -82,7 +83,7 @@ func Tables(all []Result) []*report.Table {
 	for _, r := range all {
 		by[r.Name] = r
 		load.Row(r.Name, fmt.Sprint(r.Switches), fmt.Sprint(r.Agents), fmt.Sprint(r.LiveCalls), n(r.Events), n(r.Cores[0]), n(max(r.Cores[1], r.Cores[2])),
-			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99), ms(r.Latency.Max), fmt.Sprint(r.Snapshots))
+			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.PeakMemory()), ms(r.Latency.P50), ms(r.Latency.P99), ms(r.Latency.Max), fmt.Sprint(r.Snapshots))
 		requests.Row(r.Name, ms(r.Requests["status"]), ms(r.Requests["calls"]), ms(r.Requests["devices"]), ms(r.Requests["metrics"]))
 		if r.Kills > 0 {
 			crashes.Row(r.Name, fmt.Sprint(r.Kills), ms(r.Backlog.P50), ms(r.Backlog.P95), ms(r.Backlog.Max), ms(r.Reattach.P50), ms(r.Reattach.Max),
@@ -106,9 +107,9 @@ func Tables(all []Result) []*report.Table {
 	}
 	atMost("CPU per event, full size relative to a tenth", 1.3, measure.Ratio(full.CPUPerEvent, tenth.CPUPerEvent), " ×")
 	atMost("CPU per entry, sparse run relative to the office run", 1.3, measure.Ratio(by[Sparse].cpuPerEntry(), by[Office].cpuPerEntry()), " ×")
-	atMost("memory per agent, full size relative to a tenth", 1.3, measure.Ratio(float64(full.peak()*tenth.Agents), float64(tenth.peak()*full.Agents)), " ×")
+	atMost("memory per agent, full size relative to a tenth", 1.3, measure.Ratio(float64(full.PeakMemory()*tenth.Agents), float64(tenth.PeakMemory()*full.Agents)), " ×")
 	if !full.Journals { // their size is a setting
-		atMost("memory per node", 2048, float64(full.peak()), " MiB")
+		atMost("memory per node", 2048, float64(full.PeakMemory()), " MiB")
 	}
 	return []*report.Table{load, requests, crashes, faults, report.Targets(targets)}
 }

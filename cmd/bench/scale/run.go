@@ -78,6 +78,9 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 			return res, err
 		}
 	}
+	if err := sleep(ctx, standbyAge); err != nil {
+		return res, err
+	}
 	if err := r.steady(ctx, leader, &res); err != nil {
 		return res, err
 	}
@@ -109,15 +112,12 @@ func (r *rig) profile(ctx context.Context, leader *holdline.Node) error {
 // memoryEvery is the time between two samples of the nodes' memory.
 const memoryEvery = 5 * time.Second
 
-// steadySnapshots is how many Raft snapshots each node writes at least, in the steady period of a run with
+// steadySnapshots is how many Raft snapshots each node writes at least, in the steady period of a cluster with
 // journals and without profiles.
 const steadySnapshots = 2
 
 // steady measures CPU, memory and latency without faults.
 func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) error {
-	if err := sleep(ctx, standbyAge); err != nil {
-		return err
-	}
 	pids := []int{leader.PID()}
 	for _, pid := range r.cluster.PIDs() {
 		if pid != leader.PID() {
@@ -135,7 +135,7 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 	index, written := status(ctx, leader).GetApplied().GetIndex(), measure.WrittenBytes(leader.PID())
 	began, cpu := time.Now(), measure.StartCPU(pids)
 	snapshots := countSnapshots(r.cluster)
-	awaitsSnapshots := r.size.Journals && r.Profiles == ""
+	awaitsSnapshots := r.size.Journals && !r.alone && r.Profiles == ""
 	for time.Since(began) < r.size.Steady || awaitsSnapshots && res.Snapshots < steadySnapshots {
 		if err := sleep(ctx, min(r.size.Steady, memoryEvery)); err != nil {
 			return err
@@ -161,7 +161,7 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 		t.locked(func() { times, t.times = append(times, t.times...), nil })
 	}
 	res.Latency = times.Summary()
-	r.Say("%s: %.0f events/s, cores %.2f, %v MiB, p99 %.0f ms, worst %.0f ms; others used %.0f %% of the machine", r.size.Name, res.Events, res.Cores, res.peak(), res.Latency.P99, res.Latency.Max, 100*res.Machine.Others)
+	r.Say("%s: %.0f events/s, cores %.2f, %v MiB, p99 %.0f ms, worst %.0f ms; others used %.0f %% of the machine", r.size.Name, res.Events, res.Cores, res.PeakMemory(), res.Latency.P99, res.Latency.Max, 100*res.Machine.Others)
 	return nil
 }
 
