@@ -123,18 +123,31 @@ func skippedReady(before, got, want []receipt) int {
 	return len(skipped)
 }
 
+// briefReady counts the messages at the start of got by which its agent was ready after a call, for less than
+// the wait for a wrap-up, while want's has stayed busy.
+func briefReady(before, got, want []receipt) int {
+	if !isPassing(got) {
+		return 0
+	}
+	return skippedReady(before, want, got)
+}
+
 func startsWith(messages []receipt, states ...string) bool {
 	return len(messages) >= len(states) && slices.EqualFunc(messages[:len(states)], states, receipt.hasState)
 }
 
 // withoutExcusedStates drops the states that only one side of an agent's stream has, as far as the terms allow.
 func withoutExcusedStates(got, want []receipt, terms *promise.Terms) (keptGot, keptWant []receipt) {
-	for len(want) > 0 {
+	for {
 		if n := skippedReady(keptWant, got, want); n > 0 && terms.Waives(promise.ReadyAfterCall) {
 			want = want[n:]
 			continue
 		}
-		if len(got) == 0 {
+		if n := briefReady(keptGot, got, want); n > 0 && terms.Waives(promise.BusyUntilWrapUp) {
+			got = got[n:]
+			continue
+		}
+		if len(got) == 0 || len(want) == 0 {
 			break
 		}
 		switch {

@@ -156,6 +156,30 @@ func TestAgentHasAFurtherReadyOnlyByAnException(t *testing.T) {
 	}
 }
 
+func TestAgentIsReadyBetweenTwoCallsOnlyBriefly(t *testing.T) {
+	for name, c := range map[string]struct {
+		nextCallAt string
+		terms      *promise.Terms
+		equal      bool
+	}{
+		"strict":         {"01.240", nil, false},
+		"within a wait":  {"01.240", waiving(promise.BusyUntilWrapUp), true},
+		"after the wait": {"01.260", waiving(promise.BusyUntilWrapUp), false},
+	} {
+		var got, want Transcript
+		state := func(t *Transcript, state, at string) {
+			t.AddApplicationEvent(`{"type":"agent.changed","time":"2026-01-01T00:00:` + at + `Z","agent":{"dn":"1000","state":"` + state + `"}}`)
+		}
+		state(&want, "busy", "00.000")
+		state(&got, "busy", "00.000")
+		state(&got, "ready", "01.000")
+		state(&got, "busy", c.nextCallAt)
+		if o := NewComparison(&got, &want).Compare(c.terms); (o.Difference == "") != c.equal {
+			t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, c.equal)
+		}
+	}
+}
+
 func TestAgentLacksReadyOnlyAfterACall(t *testing.T) {
 	for name, c := range map[string]struct {
 		got, want string

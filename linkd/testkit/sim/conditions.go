@@ -96,6 +96,20 @@ func (s *situation) movesToYoungStandby() bool {
 	return false
 }
 
+// movesToLostChannel reports whether an operator can move leadership to a node whose channel was at a lost XSP.
+// The least helpful server sends that channel a share of the node's events until it expires.
+func (s *situation) movesToLostChannel() bool {
+	if !s.o.has(LeastHelpful) || !s.e.has(Transfer, Drain) {
+		return false
+	}
+	for voter, links := range s.links {
+		if !s.isWitness(voter) && !s.harms(voter) && slices.ContainsFunc(links, s.strikes) {
+			return true
+		}
+	}
+	return false
+}
+
 // refutesEveryKeeper reports whether the active link may fall behind while no keeper's anchors are final.
 func (s *situation) refutesEveryKeeper() bool {
 	mature := s.plan

@@ -83,6 +83,11 @@ var lossExceptions = []exception{
 		reason: knownFault("With late monitors, you move leadership to a node whose standby is only seconds old"),
 	},
 	{
+		name: "move-to-a-lost-channel", check: promise.NoLoss, during: untilLastRepair,
+		when:   (*situation).movesToLostChannel,
+		reason: withheld("links.md", "They then make the change, even if it is a gap"),
+	},
+	{
 		name: "standbys-change-links", check: promise.NoLoss, during: untilSecondClaim,
 		when:   (*situation).losesLinkAfterAFailover,
 		reason: knownFault("A second node or link fails within seconds of a failover"),

@@ -105,7 +105,8 @@ const (
 	ConfirmedOnce Check = "confirmed once"
 	// StreamContinues: an application's stream and its webhook have every event of a call, in sequence.
 	StreamContinues Check = "stream continues"
-	// BusyUntilWrapUp: an application does not see a BroadWorks agent as ready between its call and its wrap-up.
+	// BusyUntilWrapUp: an application does not see a BroadWorks agent as ready between its call and its wrap-up,
+	// or a next state that follows within 250 ms.
 	BusyUntilWrapUp Check = "busy until wrap-up"
 	// ReadyAfterCall: it does see the agent as ready if the next state follows more than 250 ms after the call.
 	ReadyAfterCall Check = "ready after a call"
