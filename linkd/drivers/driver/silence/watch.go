@@ -154,15 +154,16 @@ type Scout struct {
 //
 // A firewall that has forgotten the connection drops its packets, and passes those of new ones. Scouts on the
 // connection's own route show that, if they all work while TCP retransmits the probe in vain. They also show
-// if the route fails again before that. Once the probe has arrived, a switch that refuses or delays a later scout
-// is no such failure.
+// if the route fails again before that. Once the probe has arrived, a switch that refuses a later scout is no such
+// failure. One that lets it time out may have paused, and would not respond on a replacement either.
 func (w *Watch) Scouted(s Scout) (again bool) {
 	again = !s.Works
 	w.duringSilence(func(x *wait) {
 		if s.OwnRoute {
 			x.noteOwnScout(s.UnreachableSince)
 		}
-		routeStillWorks := s.Connected && s.OwnRoute && x.reopened > 0 && x.mayHaveArrived()
+		wasRefused := s.Connected && s.UnreachableSince.IsZero()
+		routeStillWorks := wasRefused && s.OwnRoute && x.reopened > 0 && x.mayHaveArrived()
 		if !s.Works && !routeStillWorks {
 			if s.OwnRoute {
 				x.routeFails()

@@ -37,6 +37,9 @@ var (
 	response   = func(w *Watch) { w.Responded(time.Now()) }
 	ownFails   = func(w *Watch) { w.Scouted(Scout{OwnRoute: true}) }
 	ownRefused = func(w *Watch) { w.Scouted(Scout{Connected: true, OwnRoute: true}) }
+	ownHangs   = func(w *Watch) {
+		w.Scouted(Scout{Connected: true, OwnRoute: true, UnreachableSince: time.Now().Add(-time.Second)})
+	}
 	ownTimeout = func(w *Watch) { w.Scouted(Scout{OwnRoute: true, UnreachableSince: time.Now().Add(-time.Second)}) }
 	ownScout   = func(w *Watch) { w.Scouted(Scout{Works: true, OwnRoute: true, Instance: Instance{ID: "first"}}) }
 
@@ -75,31 +78,33 @@ func checkEndings(t *testing.T, tolerance time.Duration, prepare func(*Watch), c
 
 func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 	checkEndings(t, 5*time.Second, (*Watch).Establish, map[string]ending{
-		"alone":                      {paused, script{2: none}, 30, ErrSilent},
-		"resumes":                    {paused, script{2: none, 29: response}, never, context.DeadlineExceeded},
-		"another works":              {cutOff, script{1: steady}, 5, ErrSilent},
-		"another's last message":     {paused, script{0.1: steady}, 30, ErrSilent},
-		"another has worked unseen":  {cutOff, script{2: none, 7: steady}, 7, ErrSilent},
-		"another fails later":        {cutOff, script{1: steady, 3: none}, 30, ErrSilent},
-		"another is new":             {cutOff, script{3: other}, 7.3, ErrSilent},
-		"another recovers first":     {cutOff, script{2: none, 7: other, 8: other}, 15.3, ErrSilent},
-		"another recovers late":      {cutOff, script{2: none, 18: other}, 30, ErrSilent},
-		"its route recovers late":    {cutOff, script{2: none, 18: ownScout, 37.3: ownScout}, 37.3, ErrSilent},
-		"its route recovers last":    {cutOff, script{2: none, 29: ownScout}, 40, ErrSilent},
-		"the first scout works":      {cutOff, script{1.5: none, 1.6: ownScout, 2: none, 5: ownScout}, 5, ErrSilent},
-		"the line flaps":             {cutOff, script{1.6: ownScout, 6: ownFails}, 40, ErrSilent},
-		"it flaps after a pause":     {paused, script{2.3: ownScout, 6.5: ownFails}, 40, ErrSilent},
-		"the switch is only slow":    {paused, script{1.6: ownScout, 4.6: ownScout}, 5, ErrSilent},
-		"it refuses later scouts":    {paused, script{1.6: ownScout, 2.6: ownRefused, 4.6: ownRefused}, 5, ErrSilent},
-		"it refuses all scouts":      {paused, script{1.6: ownRefused, 4.6: ownRefused}, 30, ErrSilent},
-		"the switch has restarted":   {cutOff, script{2: none, 9: restart}, 9, ErrSilent},
-		"events without a response":  {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
-		"a backlog on a narrow line": {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, ErrSilent},
-		"a backlog that ends":        {paused, script{2: none, 12: scout, 13: backlog}, 18, ErrProbeLost},
-		"events behind a backlog":    {paused, script{2: none, 12: scout, 13: backlog, 17: event}, 18, ErrProbeLost},
-		"events in a one-way cut":    {cutOff, script{2: none, 12: scout, 13: event}, 25.3, ErrSilent},
-		"events in a tunnel":         {tunnel, script{2: none, 12: scout, 13: event}, 25.3, ErrProbeLost},
-		"the tunnel's probe is late": {tunnel, script{2: none, 12: scout, 13: event, 24: response}, never, context.DeadlineExceeded},
+		"alone":                        {paused, script{2: none}, 30, ErrSilent},
+		"resumes":                      {paused, script{2: none, 29: response}, never, context.DeadlineExceeded},
+		"another works":                {cutOff, script{1: steady}, 5, ErrSilent},
+		"another's last message":       {paused, script{0.1: steady}, 30, ErrSilent},
+		"another has worked unseen":    {cutOff, script{2: none, 7: steady}, 7, ErrSilent},
+		"another fails later":          {cutOff, script{1: steady, 3: none}, 30, ErrSilent},
+		"another is new":               {cutOff, script{3: other}, 7.3, ErrSilent},
+		"another recovers first":       {cutOff, script{2: none, 7: other, 8: other}, 15.3, ErrSilent},
+		"another recovers late":        {cutOff, script{2: none, 18: other}, 30, ErrSilent},
+		"its route recovers late":      {cutOff, script{2: none, 18: ownScout, 37.3: ownScout}, 37.3, ErrSilent},
+		"its route recovers last":      {cutOff, script{2: none, 29: ownScout}, 40, ErrSilent},
+		"the first scout works":        {cutOff, script{1.5: none, 1.6: ownScout, 2: none, 5: ownScout}, 5, ErrSilent},
+		"the line flaps":               {cutOff, script{1.6: ownScout, 6: ownFails}, 40, ErrSilent},
+		"it flaps after a pause":       {paused, script{2.3: ownScout, 6.5: ownFails}, 40, ErrSilent},
+		"the switch is only slow":      {paused, script{1.6: ownScout, 4.6: ownScout}, 5, ErrSilent},
+		"it refuses later scouts":      {paused, script{1.6: ownScout, 2.6: ownRefused, 4.6: ownRefused}, 5, ErrSilent},
+		"it pauses again":              {paused, script{1.6: ownScout, 7.6: ownHangs, 12: response}, never, context.DeadlineExceeded},
+		"it pauses again, and returns": {paused, script{1.6: ownScout, 7.6: ownHangs, 9: ownScout, 19.4: ownScout}, 19.4, ErrSilent},
+		"it refuses all scouts":        {paused, script{1.6: ownRefused, 4.6: ownRefused}, 30, ErrSilent},
+		"the switch has restarted":     {cutOff, script{2: none, 9: restart}, 9, ErrSilent},
+		"events without a response":    {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
+		"a backlog on a narrow line":   {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, ErrSilent},
+		"a backlog that ends":          {paused, script{2: none, 12: scout, 13: backlog}, 18, ErrProbeLost},
+		"events behind a backlog":      {paused, script{2: none, 12: scout, 13: backlog, 17: event}, 18, ErrProbeLost},
+		"events in a one-way cut":      {cutOff, script{2: none, 12: scout, 13: event}, 25.3, ErrSilent},
+		"events in a tunnel":           {tunnel, script{2: none, 12: scout, 13: event}, 25.3, ErrProbeLost},
+		"the tunnel's probe is late":   {tunnel, script{2: none, 12: scout, 13: event, 24: response}, never, context.DeadlineExceeded},
 	})
 }
 
