@@ -29,9 +29,13 @@ func (a *appClient) checkIDs(e *appevent.Event, body string) {
 }
 
 // expectRestore drops what the application expects of the webhook, whose queue returns to the images too.
-func (a *appClient) expectRestore() {
+// A call that was still being dialled in the images can start again after the reset.
+func (a *appClient) expectRestore(imageCalls []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	for _, id := range imageCalls {
+		delete(a.ids.starts, id)
+	}
 	a.awaitsReset, a.goal = true, appevent.Cursor{}
 	clear(a.streamed)
 	clear(a.endedHere)

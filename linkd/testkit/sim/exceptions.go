@@ -79,7 +79,9 @@ var lossExceptions = []exception{
 	},
 	{
 		name: "late-monitors-in-a-switchover", check: promise.NoLoss, during: untilLastRepair, despiteStatus: true,
-		when:   func(s *situation) bool { return (s.lag > 0 || s.o.userSpread() >= time.Second) && s.movesToYoungStandby() },
+		when: func(s *situation) bool {
+			return (s.lag > 0 || s.o.userSpread() >= time.Second) && s.movesToYoungStandby()
+		},
 		reason: knownFault("With late monitors, you move leadership to a node whose standby is only seconds old"),
 	},
 	{

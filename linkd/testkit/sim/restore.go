@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -34,6 +35,8 @@ func (o *Options) DrawRestore() {
 type lostHistory struct {
 	// imageCalls has the calls that were live when the images were taken.
 	imageCalls []uint64
+	// publicIDs has the IDs by which applications know them.
+	publicIDs []string
 	// lastCall is the highest ID that the lost history has given to a call.
 	lastCall uint64
 	endedAt  time.Time
@@ -51,6 +54,11 @@ func restoreImages(ctx context.Context, m *machine, _ int) {
 		images[voter] = files
 	}
 	w.lost.imageCalls = w.liveCalls()
+	if v := w.leadersView(); v != nil {
+		for _, id := range w.lost.imageCalls {
+			w.lost.publicIDs = append(w.lost.publicIDs, fmt.Sprint(v.PublicCallID(id)))
+		}
+	}
 	for ; ctx.Err() == nil; time.Sleep(step) {
 		w.lost.lastCall = slices.Max(append(w.liveCalls(), w.lost.lastCall))
 	}
@@ -65,7 +73,7 @@ func restoreImages(ctx context.Context, m *machine, _ int) {
 	}
 	for _, a := range w.attached {
 		if app, ok := a.(*appClient); ok {
-			app.expectRestore()
+			app.expectRestore(w.lost.publicIDs)
 		}
 	}
 	w.lost.endedAt = time.Now()
