@@ -87,16 +87,20 @@ func (s *site) startCentre(ctx context.Context) (err error) {
 	}
 	s.closers = append(s.closers, s.centre.Close)
 	s.use(s.centre.Cluster())
-	traffic, err := s.centre.RunTraffic(ctx)
-	if err != nil {
-		return err
-	}
-	s.traffic = &traffic
 	added, err := linkctl("client add --token --switches * --may monitor,control,record,listen,delegate,archive bench").run(ctx, s)
 	if err != nil {
 		return err
 	}
 	s.token = string(bytes.TrimSpace(added.output))
+	// The report indexes count in the node's memory, and only first-queues measures cold ones.
+	if _, err := get("/v1/queues").run(ctx, s); err != nil {
+		return err
+	}
+	traffic, err := s.centre.RunTraffic(ctx)
+	if err != nil {
+		return err
+	}
+	s.traffic = &traffic
 	return s.findSubjects(ctx)
 }
 
@@ -131,7 +135,6 @@ func (s *site) findSubjects(ctx context.Context) error {
 		read(get("/v1/calls?switch=pbx0&dn={dn}"), &public),
 		read(linkctl("--json calls history --switch pbx0 --limit 1"), &ended),
 		read(get("/v1/archive/records?switch=pbx0"), &archive),
-		read(get("/v1/queues"), new(struct{})), // only first-queues measures a cold index
 	)
 	if err != nil {
 		return err
