@@ -143,8 +143,17 @@ func (s *Set) refresh(ctx context.Context, class driver.Priority, sub *subscript
 	}
 	if s.o.Server.Refused(err) {
 		s.ended(sub.id)
+		sub.device.doubtSubscriptions()
 	}
 	return err
+}
+
+// doubtSubscriptions has the next barrier refresh the settings' subscriptions too. A server that has lost one
+// subscription without a notice may have lost them all. The caller holds the lock.
+func (d *device) doubtSubscriptions() {
+	for _, sub := range d.subscriptions {
+		sub.refreshedAt = time.Time{}
+	}
 }
 
 // mayHaveSucceeded reports whether the server may have carried out a request that failed: the response

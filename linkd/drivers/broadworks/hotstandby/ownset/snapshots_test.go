@@ -46,3 +46,38 @@ func TestBarrierRefreshesASettingWhoseRequestAnInterruptionHasCrossed(t *testing
 		}
 	})
 }
+
+// forgetfulServer no longer has the subscriptions that it has granted.
+type forgetfulServer struct{ Server }
+
+func (forgetfulServer) Subscribe(_ context.Context, _ string, p xsi.Package) (*xsi.Subscription, error) {
+	return &xsi.Subscription{SubscriptionID: string(p)}, nil
+}
+
+func (forgetfulServer) Refresh(context.Context, driver.Priority, string) (*xsi.Subscription, error) {
+	return nil, errGone
+}
+
+func (forgetfulServer) Refused(err error) bool { return err == errGone }
+
+func TestLostSubscriptionPutsTheUsersSettingsInDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var server forgetfulServer
+		s := New(Options{Server: server, Logger: hclog.NewNullLogger()})
+		s.Resume(nil)
+		time.Sleep(time.Second)
+		d := s.trim(t.Context(), dn, target)
+		for _, p := range []xsi.Package{xsi.PackageAdvancedCall, xsi.PackageDoNotDisturb} {
+			if err := s.add(t.Context(), d, p, server.Subscribe); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.passBarrier(t.Context(), driver.PriorityIdle, d)
+		if err := s.add(t.Context(), d, xsi.PackageAdvancedCall, server.Subscribe); err != nil {
+			t.Fatal(err)
+		}
+		if _, subs := s.newBarrier(d); len(subs) != 2 {
+			t.Errorf("the next barrier refreshes %d subscriptions, want the new one and the setting's", len(subs))
+		}
+	})
+}

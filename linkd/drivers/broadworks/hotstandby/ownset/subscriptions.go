@@ -30,8 +30,8 @@ type subscription struct {
 
 	counter   counter
 	snapshots snapshots
-	// refreshedAt is the time of the last request that made or refreshed it; zero: before the node's restart. That
-	// request's events can precede its response.
+	// refreshedAt is the time of the last request that made or refreshed it. That request's events can precede its
+	// response. It is zero if the request preceded the node's restart, or the loss of another subscription.
 	refreshedAt time.Time
 	// restartReported is true if the count of the device's calls has restarted, and this one's has yet to.
 	restartReported bool
