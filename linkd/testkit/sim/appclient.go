@@ -49,7 +49,7 @@ type appClient struct {
 	hookedEnds map[string]string
 	sequence   map[string]uint32 // by call, of the webhook's events
 	requests   int
-	outages    int // resets of this episode
+	resets     []time.Time // since the last check
 	// What the journal had at a recent time, and the stream and the webhook must reach.
 	goal  appevent.Cursor
 	since time.Time
@@ -206,7 +206,7 @@ func (a *appClient) streamEvent(body string) {
 		a.w.fail("the stream skipped or repeated events before %s", body)
 	case e.Reason == appevent.ReasonOutage:
 		a.w.note("CLIENT the event stream has a reset")
-		a.outages++
+		a.resets = append(a.resets, time.Now())
 	case c != nil:
 		a.callEvent(&e, body)
 	}
@@ -311,7 +311,7 @@ func (a *appClient) disagreement() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	// The reset follows the resync by a second, so it has the time of a repair.
-	if a.outages == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole {
+	if len(a.resets) == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole {
 		return "the stream has no reset after a gap"
 	}
 	var ringing []string
@@ -393,9 +393,10 @@ func (a *appClient) disturb() {}
 func (a *appClient) check(ep *episodeRun) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	resets := a.outages
-	a.outages = 0
-	if ep != nil && resets > 0 && !a.w.terms(ep, conduct{}).AllowsReport() {
-		a.w.fail("the stream has a reset under the promise")
+	for _, at := range a.resets {
+		if ep != nil && !a.w.terms(ep, conduct{}).AllowsReport() && !a.w.earlierTerms(ep, at).AllowsReport() {
+			a.w.fail("the stream has a reset under the promise")
+		}
 	}
+	a.resets = nil
 }

@@ -198,6 +198,7 @@ func (w *world) close(ep *episodeRun, verdicts map[*domain]streams.Verdict) {
 	next := w.control.check(ep)
 	if ep != nil {
 		w.countExceptions(ep.needs)
+		w.previousTerms = w.terms(ep, conduct{})
 	}
 	for _, d := range w.domains {
 		d.acceptLosses(view)
@@ -218,6 +219,15 @@ func (w *world) deviate(d promise.Deviation, text string) {
 	w.deviations = append(w.deviations, deviation{d, text})
 }
 
+// earlierTerms returns the previous episode's terms for an observation that has preceded an episode, and so can be
+// a late effect of the previous one. For any other it returns nil.
+func (w *world) earlierTerms(ep *episodeRun, observed time.Time) *promise.Terms {
+	if ep == nil || !observed.Before(ep.began) {
+		return nil
+	}
+	return w.previousTerms
+}
+
 // checkDeviations judges those since the last check.
 func (w *world) checkDeviations(ep *episodeRun) {
 	w.mu.Lock()
@@ -229,7 +239,7 @@ func (w *world) checkDeviations(ep *episodeRun) {
 		terms = w.terms(ep, conduct{})
 	}
 	for _, d := range all {
-		if !terms.Excuses(d.Deviation) {
+		if !terms.Excuses(d.Deviation) && !w.earlierTerms(ep, d.At.Add(d.Lasts)).Excuses(d.Deviation) {
 			w.fail("%s, at %.3f", d.text, d.At.Sub(w.began).Seconds())
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/daemon"
 	"github.com/holdline/holdline/linkd/internal/clock"
+	"github.com/holdline/holdline/linkd/testkit/oracle/promise"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -133,6 +134,8 @@ type world struct {
 	oracle      oracle
 	settled     atomic.Pointer[time.Time]  // when the last episode was checked; nil during one
 	lastEpisode atomic.Pointer[episodeRun] // of the last episode that has begun
+	// previousTerms are those of the last episode that was checked.
+	previousTerms *promise.Terms
 	// islandFormed says that the island's node has been partitioned since the last check.
 	islandFormed atomic.Bool
 	// islandRestarted says that it has started a new process since then, which ends its clients' sessions too.
