@@ -82,7 +82,9 @@ func (s *Session) failOverdue(now time.Time) {
 		return
 	}
 	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond
-	s.requests.expire(now, life, func(r Request) {
+	s.requests.expire(now, life, func(ordinal uint64, r Request) {
+		// Log time can lose seconds in a failover after slow commits, so its deadline alone could still admit the request.
+		s.stream.Expire(ordinal)
 		s.c.dialect.Answer(r, &fsmpb.Reply{Category: "operation", Value: "generic"})
 	})
 }

@@ -103,7 +103,7 @@ func (q *requests) checkDue(now time.Time) bool {
 }
 
 // expire fails the pending requests to the switch that are older than life, and sets the timer for the next.
-func (q *requests) expire(now time.Time, life time.Duration, fail func(Request)) {
+func (q *requests) expire(now time.Time, life time.Duration, fail func(ordinal uint64, r Request)) {
 	for _, ordinal := range slices.Sorted(maps.Keys(q.pending)) {
 		r := q.pending[ordinal]
 		if !r.Work {
@@ -114,6 +114,6 @@ func (q *requests) expire(now time.Time, life time.Duration, fail func(Request))
 			return
 		}
 		q.take(ordinal)
-		fail(r)
+		fail(ordinal, r)
 	}
 }

@@ -30,7 +30,7 @@ func TestRequestCountsAsWorkUntilItsOnlyResponse(t *testing.T) {
 	}
 	reply(1)
 	expect("a reply", 1)
-	q.expire(start.Add(5*time.Second), 5*time.Second, respond)
+	q.expire(start.Add(5*time.Second), 5*time.Second, func(_ uint64, r Request) { respond(r) })
 	reply(0)
 	expect("a timeout and its late reply", 1, 0)
 	q.clearQueue(respond)

@@ -63,6 +63,19 @@ func (p *Proposer) newItem(c *fsmpb.Command, secret []byte) (*item, error) {
 	return it, nil
 }
 
+// expired returns a client's command with the earliest time of request. An attempt may still be reading the
+// original.
+func (it *item) expired() *item {
+	c := new(fsmpb.Command)
+	if proto.Unmarshal(it.data, c) != nil || c.GetClient() == nil {
+		return it
+	}
+	c.GetClient().AskedMs = 1 // 0 would mean that it is unknown
+	changed := *it
+	changed.data, _ = c.MarshalVT() // it was encoded before
+	return &changed
+}
+
 // size is the most that the command takes of an entry, or of a proposal with its secret.
 func (it *item) size() int { return len(it.data) + len(it.secret) + 8 }
 

@@ -28,6 +28,9 @@ type Stream interface {
 	// while the stream is full; it fails when ctx ends or the stream is dead.
 	// A secret travels beside the log.
 	Send(ctx context.Context, build func(ordinal uint64) *fsmpb.Command, secret []byte) error
+	// Expire dates a client's request so early that the state machine rejects it. It affects only the
+	// attempts that have not begun, and nothing once the request is applied.
+	Expire(ordinal uint64)
 	// Last is the ordinal of the last command sent, 0 if none.
 	Last() uint64
 	// Applied is the ordinal up to which the state machine took the commands.

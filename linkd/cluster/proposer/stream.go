@@ -100,6 +100,14 @@ func (s *stream) Send(ctx context.Context, build func(ordinal uint64) *fsmpb.Com
 	return nil
 }
 
+func (s *stream) Expire(ordinal uint64) {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	if i := ordinal - s.base; ordinal >= s.base && i < uint64(len(s.items)) {
+		s.items[i] = s.items[i].expired()
+	}
+}
+
 func (s *stream) Last() uint64 {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()

@@ -1,11 +1,14 @@
 package proposer
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
 )
 
 func TestStreamUsesItsReserveOnlyWhileCommitsAreStalled(t *testing.T) {
@@ -28,4 +31,36 @@ func TestStreamUsesItsReserveOnlyWhileCommitsAreStalled(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestExpiredRequestIsProposedWithTheEarliestTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := start(t, &fakeRaft{state: raft.Candidate, applied: map[uint64]uint64{}}, nil)
+		defer stop()
+		s := p.Stream("client", 10).(*stream)
+		request := func(ordinal uint64) *fsmpb.Command {
+			return &fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{Ordinal: ordinal, AskedMs: 5000}}}
+		}
+		for range 3 {
+			if err := s.Send(t.Context(), request, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, ordinal := range []uint64{0, 2, 4} {
+			s.Expire(ordinal)
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		var times []int64
+		for _, it := range s.items {
+			c := new(fsmpb.Command)
+			if err := proto.Unmarshal(it.data, c); err != nil {
+				t.Fatal(err)
+			}
+			times = append(times, c.GetClient().AskedMs)
+		}
+		if want := []int64{5000, 1, 5000}; !slices.Equal(times, want) {
+			t.Errorf("the requests have the times %v, want %v", times, want)
+		}
+	})
 }
