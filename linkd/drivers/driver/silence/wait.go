@@ -146,12 +146,14 @@ func (w *wait) noteOwnScout(unreachableSince time.Time) {
 }
 
 // otherRouteWorks takes a scout that has worked on another route. It reports whether a further one is needed
-// to show that the connection fails alone.
+// to show that the connection fails alone. That is also so while scouts work on its own route, because a later
+// one's failure makes this result void.
 func (w *wait) otherRouteWorks() (again bool) {
 	if w.others == recovered && w.failsAlone(period{w.began.Add(w.recovery), time.Now()}) {
 		w.others = working
 	}
-	return w.others == recovered && !w.unreachable.to.IsZero()
+	awaitsOwnScout := w.tolerance < Forever && w.delivery == 0 && !w.missedRetransmission
+	return w.others == recovered && (awaitsOwnScout || !w.unreachable.to.IsZero())
 }
 
 // routeFails makes the earlier scouts on the connection's own route void, because the outage has gone on.

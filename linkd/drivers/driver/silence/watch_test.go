@@ -121,6 +121,16 @@ func TestConnectionEndsOnceOnlyItsOwnRouteFails(t *testing.T) {
 	})
 }
 
+func TestHangingServerIsLeftForOneThatOnlyScoutsReach(t *testing.T) {
+	again := true
+	otherServer := func(w *Watch) { again = again && w.Scouted(Scout{Works: true}) }
+	checkEndings(t, 5*time.Second, (*Watch).Establish, map[string]ending{
+		"it hangs after a login": {
+			paused, script{1.6: otherServer, 1.7: ownScout, 2.7: otherServer, 4.6: ownHangs, 4.7: otherServer, 7.6: ownHangs, 7.7: otherServer}, 7.7, ErrSilent,
+		},
+	})
+}
+
 func TestForgottenConnectionEndsBeforeItsKeepalives(t *testing.T) {
 	checkEndings(t, 20*time.Second, (*Watch).Establish, map[string]ending{
 		"forgotten":           {cutOff, script{1.6: ownScout, 5: ownScout}, 5, ErrSilent},
