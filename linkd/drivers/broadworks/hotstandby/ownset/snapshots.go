@@ -143,15 +143,20 @@ func (s *Set) refresh(ctx context.Context, class driver.Priority, sub *subscript
 	}
 	if s.o.Server.Refused(err) {
 		s.ended(sub.id)
-		sub.device.doubtSubscriptions()
+		s.doubtOthers(sub)
 	}
 	return err
 }
 
-// doubtSubscriptions has the next barrier refresh the settings' subscriptions too. A server that has lost one
-// subscription without a notice may have lost them all. The caller holds the lock.
-func (d *device) doubtSubscriptions() {
-	for _, sub := range d.subscriptions {
+// doubtOthers follows the loss of a subscription without a notice, because the server may have lost them all. An
+// audit checks them, and the device's next barrier its settings. A setting's own loss starts no check, or a server
+// that refreshes none would cause endless ones. The caller holds the lock.
+func (s *Set) doubtOthers(lost *subscription) {
+	if !lost.hasSnapshots() {
+		return
+	}
+	s.auditAt = time.Time{}
+	for _, sub := range lost.device.subscriptions {
 		sub.refreshedAt = time.Time{}
 	}
 }

@@ -72,7 +72,11 @@ func TestLostSubscriptionPutsTheUsersSettingsInDoubt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		s.beginAudit()
 		s.passBarrier(t.Context(), driver.PriorityIdle, d)
+		if _, due := s.beginAudit(); !due {
+			t.Error("no audit follows the loss")
+		}
 		if err := s.add(t.Context(), d, xsi.PackageAdvancedCall, server.Subscribe); err != nil {
 			t.Fatal(err)
 		}
