@@ -30,10 +30,10 @@ func (a *appClient) checkIDs(e *appevent.Event, body string) {
 
 // expectRestore drops what the application expects of the webhook, whose queue returns to the images too.
 // A call that was still being dialled in the images can start again after the reset.
-func (a *appClient) expectRestore(imageCalls []string) {
+func (a *appClient) expectRestore(dialling []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, id := range imageCalls {
+	for _, id := range dialling {
 		delete(a.ids.starts, id)
 	}
 	a.awaitsReset, a.goal = true, appevent.Cursor{}

@@ -99,11 +99,17 @@ func (s *situation) movesToYoungStandby() bool {
 // movesToLostChannel reports whether an operator can move leadership to a node whose channel was at a lost XSP.
 // The least helpful server sends that channel a share of the node's events until it expires.
 func (s *situation) movesToLostChannel() bool {
-	if !s.o.has(LeastHelpful) || !s.e.has(Transfer, Drain) {
-		return false
-	}
+	return s.o.has(LeastHelpful) && slices.ContainsFunc(s.e, func(loss Fault) bool {
+		follows := func(f Fault) bool { return (f.Kind == Transfer || f.Kind == Drain) && f.At >= loss.At }
+		return (loss.Kind == SiteSilent || loss.Kind == LinkMute) && slices.ContainsFunc(s.e, follows) && s.strikesStandby(loss)
+	})
+}
+
+// strikesStandby reports whether a fault takes the link of a voter that could still lead.
+func (s *situation) strikesStandby(f Fault) bool {
 	for voter, links := range s.links {
-		if !s.isWitness(voter) && !s.harms(voter) && slices.ContainsFunc(links, s.strikes) {
+		isStruck := slices.ContainsFunc(links, func(link int) bool { return s.faultStrikes(f, link) })
+		if isStruck && !s.isWitness(voter) && !s.harms(voter) {
 			return true
 		}
 	}

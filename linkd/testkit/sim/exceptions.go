@@ -87,7 +87,7 @@ var lossExceptions = []exception{
 	{
 		name: "move-to-a-lost-channel", check: promise.NoLoss, during: untilLastRepair,
 		when:   (*situation).movesToLostChannel,
-		reason: withheld("links.md", "They then make the change, even if it is a gap"),
+		reason: knownFault("you move leadership to a node whose XSP is lost"),
 	},
 	{
 		name: "standbys-change-links", check: promise.NoLoss, during: untilSecondClaim,

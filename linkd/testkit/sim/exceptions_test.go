@@ -58,7 +58,7 @@ func TestScheduleAndLayoutDecideThePromise(t *testing.T) {
 		"a crash and then a link":         {twoLinks, Episode{crash, fault(LinkDrop, 0, 100, 0)}, "standbys-change-links"},
 		"a link and its only substitute":  {twoLinks, Episode{fault(Crash, 1, 100, 0), fault(LinkDrop, 0, 100, 0)}, "every-standby-struck"},
 		"a move between working XSPs":     {xsps, Episode{transfer}, ""},
-		"a lost XSP and a move":           {xsps, Episode{fault(LinkDrop, 0, 9000, 1), {Transfer, 1, 2000, 100, 0}}, "move-to-a-lost-channel"},
+		"a lost XSP and a move":           {xsps, Episode{fault(LinkMute, 0, 9000, 0), {Transfer, 1, 2000, 100, 0}}, "every-standby-young move-to-a-lost-channel"},
 		"a site":                          {Options{Traits: []Trait{Sites}}, Episode{fault(SiteSilent, 0, 9000, 0)}, ""},
 		"a crash in a pause":              {Options{}, Episode{fault(SwitchPause, 0, 29000, 0), crash}, ""},
 		"an outage of 25 s":               {Options{}, Episode{fault(SwitchUnreachable, 0, 25000, 0)}, ""},

@@ -35,8 +35,8 @@ func (o *Options) DrawRestore() {
 type lostHistory struct {
 	// imageCalls has the calls that were live when the images were taken.
 	imageCalls []uint64
-	// publicIDs has the IDs by which applications know them.
-	publicIDs []string
+	// dialling has the public IDs of those that had not started for applications yet.
+	dialling []string
 	// lastCall is the highest ID that the lost history has given to a call.
 	lastCall uint64
 	endedAt  time.Time
@@ -55,8 +55,10 @@ func restoreImages(ctx context.Context, m *machine, _ int) {
 	}
 	w.lost.imageCalls = w.liveCalls()
 	if v := w.leadersView(); v != nil {
-		for _, id := range w.lost.imageCalls {
-			w.lost.publicIDs = append(w.lost.publicIDs, fmt.Sprint(v.PublicCallID(id)))
+		for c := range v.Calls() {
+			if record, _ := v.CallRecord(c.Switch, v.RecordID(c.Id)); record.GetSequence() == 0 {
+				w.lost.dialling = append(w.lost.dialling, fmt.Sprint(v.PublicCallID(c.Id)))
+			}
 		}
 	}
 	for ; ctx.Err() == nil; time.Sleep(step) {
@@ -73,7 +75,7 @@ func restoreImages(ctx context.Context, m *machine, _ int) {
 	}
 	for _, a := range w.attached {
 		if app, ok := a.(*appClient); ok {
-			app.expectRestore(w.lost.publicIDs)
+			app.expectRestore(w.lost.dialling)
 		}
 	}
 	w.lost.endedAt = time.Now()

@@ -198,7 +198,7 @@ func (w *world) close(ep *episodeRun, verdicts map[*domain]streams.Verdict) {
 	next := w.control.check(ep)
 	if ep != nil {
 		w.countExceptions(ep.needs)
-		w.previousTerms = w.terms(ep, conduct{})
+		w.previousTerms, w.previousCheck = w.terms(ep, conduct{}), time.Now()
 	}
 	for _, d := range w.domains {
 		d.acceptLosses(view)
@@ -219,10 +219,11 @@ func (w *world) deviate(d promise.Deviation, text string) {
 	w.deviations = append(w.deviations, deviation{d, text})
 }
 
-// earlierTerms returns the previous episode's terms for an observation that has preceded an episode, and so can be
-// a late effect of the previous one. For any other it returns nil.
+// earlierTerms returns the previous episode's terms for an observation just after its check, and before the next
+// episode. For any other it returns nil.
 func (w *world) earlierTerms(ep *episodeRun, observed time.Time) *promise.Terms {
-	if ep == nil || !observed.Before(ep.began) {
+	const lateEffect = 3 * time.Second
+	if ep == nil || !observed.Before(ep.began) || observed.Sub(w.previousCheck) > lateEffect {
 		return nil
 	}
 	return w.previousTerms

@@ -134,8 +134,9 @@ type world struct {
 	oracle      oracle
 	settled     atomic.Pointer[time.Time]  // when the last episode was checked; nil during one
 	lastEpisode atomic.Pointer[episodeRun] // of the last episode that has begun
-	// previousTerms are those of the last episode that was checked.
+	// previousTerms are those of the last episode that was checked, at previousCheck.
 	previousTerms *promise.Terms
+	previousCheck time.Time
 	// islandFormed says that the island's node has been partitioned since the last check.
 	islandFormed atomic.Bool
 	// islandRestarted says that it has started a new process since then, which ends its clients' sessions too.
