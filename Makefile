@@ -29,7 +29,7 @@ PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 
 # Where goroutines share things; the race detector makes them several times slower.
 RACE := ./fsm/... ./linkd/... ./ctl/... \
-	$(addprefix ./transport/,ami/... api/... crowd esl/... iolock raftnet/... sipnet switchsim/... syslog tlsfiles xsi)
+	$(addprefix ./transport/,ami/... api/... esl/... lib/... raftnet/... switchsim/... xsi)
 race simulate-race: export CGO_ENABLED = 1
 race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/cluster/group/consensus/testdata/race-suppressions.txt'
 
