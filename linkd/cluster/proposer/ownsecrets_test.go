@@ -33,6 +33,7 @@ func TestEachNewLeaderReceivesAPendingSecret(t *testing.T) {
 				return leaders[to].Hand(ctx, data)
 			},
 		})
+		leaders["self"] = p
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -43,7 +44,6 @@ func TestEachNewLeaderReceivesAPendingSecret(t *testing.T) {
 		}, []byte("1234")); err != nil {
 			t.Fatal(err)
 		}
-		leaders["self"] = p
 		for _, x := range []struct {
 			leader string
 			state  raft.RaftState
