@@ -3,6 +3,7 @@ package silence
 import (
 	"context"
 	"net"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,8 +123,8 @@ func TestConnectionEndsOnceOnlyItsOwnRouteFails(t *testing.T) {
 }
 
 func TestHangingServerIsLeftForOneThatOnlyScoutsReach(t *testing.T) {
-	again := true
-	otherServer := func(w *Watch) { again = again && w.Scouted(Scout{Works: true}) }
+	var stopped atomic.Bool
+	otherServer := func(w *Watch) { stopped.Store(stopped.Load() || !w.Scouted(Scout{Works: true})) }
 	checkEndings(t, 5*time.Second, (*Watch).Establish, map[string]ending{
 		"it hangs after a login": {
 			paused, script{1.6: otherServer, 1.7: ownScout, 2.7: otherServer, 4.6: ownHangs, 4.7: otherServer, 7.6: ownHangs, 7.7: otherServer}, 7.7, ErrSilent,
