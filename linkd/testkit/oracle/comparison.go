@@ -178,6 +178,9 @@ func (r *round) compareStream(s Stream) {
 			}
 			if equal > closest {
 				closest, difference = equal, describeDifference(s, got, want, equal)
+				if r.Reordered {
+					difference += describeCounts(got, want)
+				}
 			}
 		}
 	}
@@ -312,15 +315,37 @@ func (t trial) accept() {
 	maps.Copy(t.base.testedID, t.testedID)
 }
 
+var sides = [...]string{"the cluster", "the control node"}
+
 // describeDifference shows both sides of a stream around the first message that differs.
 func describeDifference(s Stream, got, want []receipt, at int) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "stream %q differs from the control node's at message %d", strings.TrimSpace(s.Name+" "+s.Call), at+1)
 	for i, side := range [][]receipt{got, want} {
-		fmt.Fprintf(&text, "\n  %s has %d:", []string{"the cluster", "the control node"}[i], len(side))
+		fmt.Fprintf(&text, "\n  %s has %d:", sides[i], len(side))
 		for n := max(0, at-2); n < min(len(side), at+3); n++ {
 			m := side[n]
 			fmt.Fprintf(&text, "\n    %d. %s, connection %d, calls %v, times %v: %s %s", n+1, m.at.UTC().Format("04:05.000"), m.connection, m.calls, m.times, m.text, m.detail.Text)
+		}
+	}
+	return text.String()
+}
+
+// describeCounts lists the messages of each kind whose number differs. In any order, the first difference may be harmless.
+func describeCounts(got, want []receipt) string {
+	surplus := make(map[string]int)
+	for _, kind := range sortedKinds(got) {
+		surplus[kind]++
+	}
+	for _, kind := range sortedKinds(want) {
+		surplus[kind]--
+	}
+	var text strings.Builder
+	for i, side := range [][]receipt{got, want} {
+		for _, m := range side {
+			if surplus[m.name] != 0 {
+				fmt.Fprintf(&text, "\n  %s has %s at %s, calls %v", sides[i], m.name, m.at.UTC().Format("04:05.000"), m.calls)
+			}
 		}
 	}
 	return text.String()
