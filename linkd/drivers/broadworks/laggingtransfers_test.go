@@ -100,6 +100,32 @@ func TestHangUpAfterABlindTransferAwaitsTheCaller(t *testing.T) {
 	})
 }
 
+// Otherwise the target's late ringing would begin a new call from a user who has hung up.
+func TestTransferredPartysHangUpAwaitsTheTargetsRinging(t *testing.T) {
+	type party struct {
+		user string
+		role xsi.Personality
+	}
+	caller, callee := party{"1000", xsi.Originator}, party{"1001", xsi.Terminator}
+	for transferred, by := range map[party]party{caller: callee, callee: caller} {
+		t.Run(transferred.user, func(t *testing.T) {
+			detached := call(by.user+"x", "x", by.role, xsi.CallDetached, transferred.user)
+			detached.Redirect = &xsi.Redirect{Reason: xsi.RedirectTransfer, Address: xsi.Address{URI: "tel:1002"}}
+			events := []userEvent{
+				{by.user, &xsi.CallsRedirected{Calls: []xsi.Call{detached}}},
+				at(transferred.user, xsi.CallTransferred, transferred.role, xsi.CallAlerting, "1002", answeredAt(1)),
+				ringing("1002", transferred.user),
+				at(transferred.user, xsi.CallWasReleased, transferred.role, xsi.CallReleased, "1002", answeredAt(1)),
+				at("1002", xsi.CallWasReleased, xsi.Terminator, xsi.CallReleased, transferred.user, byFarEnd),
+			}
+			got, want := factsWithLag(t, internalCall, events, "1002"), factsWithLag(t, internalCall, events, "")
+			if !slices.Equal(got, want) {
+				t.Errorf("the target's lag gives\n%q\nwant\n%q", got, want)
+			}
+		})
+	}
+}
+
 // Only the state shows that an earlier leader has joined the two calls.
 func TestStepAwaitsTheReportOfATransferFromBeforeAFailover(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -142,10 +142,15 @@ func (e *effect) ofCall(event *xsi.CallEvent) {
 	case xsi.CallWasReleased:
 		if call.ReleasedBy == xsi.RemoteRelease {
 			e.awaitHangUp(far, tracking, was)
-		} else if was.state == xsi.CallAlerting && was.personality == xsi.Originator { // the user has cancelled its call
+		} else if e.hearsRingback(was) { // the user has cancelled the call
 			e.awaitCallee(call.RemoteParty, tracking)
 		}
 	}
+}
+
+// hearsRingback reports whether a half's far end rings. After a blind transfer, that can also be so for a called user.
+func (vs *Views) hearsRingback(h *half) bool {
+	return h.state == xsi.CallAlerting && (h.personality == xsi.Originator || h.answered && vs.gradesCauses())
 }
 
 // ofEntry takes an event of a queue or route point. agent is the ID of the user that has answered.
