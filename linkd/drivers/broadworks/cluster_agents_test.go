@@ -164,3 +164,26 @@ func TestConnectorReportsAGuestAtItsHost(t *testing.T) {
 		})
 	}
 }
+
+// The server has one subscription for a user, so that of the guest's own DN would replace the host's.
+func TestGuestLogsOnAtAHostWhileItsOwnMonitorStarts(t *testing.T) {
+	for _, release := range []int{22, 24} {
+		t.Run(fmt.Sprint("release ", release), func(t *testing.T) {
+			withConnector(t, release, func(r *linktest.Router) {
+				r.Unmonitor("1902")
+				r.Nodes["n1"].Lag(10 * time.Millisecond)
+				r.Fault(switchsim.Fault{Kind: "slow", DelayMS: 400})
+				start := &fsmpb.StartMonitor{Device: "1902", Filter: ^uint64(0)}
+				r.Client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: start}})
+				time.Sleep(100 * time.Millisecond)
+				r.Fault(switchsim.Fault{Kind: "slow"})
+				r.Asks("", &fsmpb.Request{Service: fsmpb.Service_SET_AGENT_STATE, Device: "1900", AgentId: "1902", Option: "loggedOn"})
+				time.Sleep(time.Second)
+				r.Do(switchsim.Move{Action: "agent", Device: "1902", State: "ready"})
+				wantAgents(r.Rig, "1900", "1902/ READY, 1902/7000 READY, forwardImmediate 1902")
+				r.Do(switchsim.Move{Action: "agent", Device: "1902", State: "loggedOff"})
+				wantAgents(r.Rig, "1900", "")
+			})
+		})
+	}
+}

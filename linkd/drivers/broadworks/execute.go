@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/work"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -18,8 +19,8 @@ type requests struct {
 	services *services
 	// taps needs the connection's event lock.
 	taps []*tap
-	// moving serialises the requests that move a route point's call.
-	moving  callLocks
+	// moving serialises the requests that move a route point's call, by its callId.
+	moving  work.KeyLocks
 	resends resendOrder
 }
 

@@ -1,6 +1,7 @@
 package broadworks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -183,7 +184,10 @@ func (q *requests) vacateLater(device string) {
 
 // rebind makes a host's DN stand for a guest in some state, or with the zero guest for its own user again.
 func (q *requests) rebind(ctx context.Context, device string, g xsiusers.Guest, state *xsi.AgentStateInfo) {
-	watched, own := q.subs.HasMonitor(device), q.users.Device(g.User)
+	own := q.users.Device(g.User)
+	unlock := q.subscribing.Lock(device, cmp.Or(own, device))
+	defer unlock()
+	watched := q.subs.HasMonitor(device)
 	q.subs.Unsubscribe(ctx, device)
 	ownWatched := q.subs.HasMonitor(own)
 	q.subs.Unsubscribe(ctx, own)

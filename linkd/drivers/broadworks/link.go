@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/linkd/drivers/broadworks/xsiviews"
 	"github.com/holdline/holdline/linkd/drivers/broadworks/xsp"
 	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/work"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -17,6 +18,8 @@ type link struct {
 	conn  *xsp.Conn
 	users *xsiusers.Directory
 	subs  *xsisubs.Table
+	// subscribing is held by device. It keeps the start of a monitor apart from a change of that device's user.
+	subscribing work.KeyLocks
 	// views needs the connection's event lock.
 	views *xsiviews.Views
 }

@@ -79,7 +79,7 @@ func (r *request) whileWaiting(ctx context.Context, device string, moves bool, g
 	var o xsiviews.Offer
 	r.conn.WithEventLock(func() { o = r.views.Offer(device, entry.CallID) })
 	if moves {
-		defer r.moving.lock(entry.CallID)() // its holder is bounded by the request timeout
+		defer r.moving.Lock(entry.CallID)() // its holder is bounded by the request timeout
 		r.resends.leave(r.ticket)           // an earlier request may be waiting for the lock
 	}
 	if err := r.stillWaits(ctx, entry, o, gone); err != nil {

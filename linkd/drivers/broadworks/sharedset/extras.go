@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/drivers/broadworks/xsisubs"
 	"github.com/holdline/holdline/linkd/drivers/broadworks/xsp"
 	"github.com/holdline/holdline/linkd/drivers/driver"
+	"github.com/holdline/holdline/linkd/internal/work"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -41,6 +42,8 @@ type extras struct {
 	o        Options
 	conn     *xsp.Conn
 	renewals *xsisubs.Renewals // by renewalKey
+	// changing is held by renewalKey while an extra is made or deleted. A late request would replace its successor.
+	changing work.KeyLocks
 
 	mu        sync.Mutex
 	bySubject map[xsisubs.Subject]extra
@@ -135,6 +138,7 @@ func (e *extras) complete(device string) {
 
 // subscribe requests an absent extra, if it is still needed.
 func (e *extras) subscribe(ctx context.Context, s xsisubs.Subject) {
+	defer e.changing.Lock(renewalKey(s))()
 	if !e.areNeeded(s.Device) || !e.advance(s, absent, requested) {
 		return
 	}
@@ -197,9 +201,12 @@ func (e *extras) ended(device, id string) {
 // deleteAll deletes a device's extras. It may have had them as a person, whatever it is now.
 func (e *extras) deleteAll(ctx context.Context, device string) {
 	for _, p := range e.o.Users.PersonPackages() {
-		if x := e.replace(xsisubs.Subject{Device: device, Package: p}, extra{}); x.phase == active {
+		s := xsisubs.Subject{Device: device, Package: p}
+		unlock := e.changing.Lock(renewalKey(s))
+		if x := e.replace(s, extra{}); x.phase == active {
 			e.o.Subs.Delete(ctx, device, x.id)
 		}
+		unlock()
 	}
 }
 
