@@ -242,7 +242,7 @@ func channels(d *domain) []string {
 		return coveringChannels(d)
 	}
 	all := sessions(d)
-	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting > len(d.monitored) {
+	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting-x.Delayed > len(d.monitored) {
 		return nil // events are not delivered, or wait for their next delivery
 	}
 	return slices.Compact(all)

@@ -16,6 +16,7 @@ type Truth struct {
 	Controllers   map[string]string   `json:"controllers,omitempty"` // the states of the application controllers
 	Waiting       int                 `json:"waiting"`               // events that are not answered yet
 	Oldest        uint64              `json:"oldest"`                // the first of them, as Counters.Events counted it; 0 if there is none
+	Delayed       int                 `json:"delayed,omitempty"`     // those of them that Options.Spread or LeastHelpful still delays
 	Counters      Counters            `json:"counters"`
 }
 
@@ -142,6 +143,7 @@ func (f *Face) truth() Truth {
 		t.Sets = append(t.Sets, x)
 	}
 	for _, s := range f.subscriptions.sorted() {
+		t.Delayed += len(s.delayed)
 		t.Subscriptions = append(t.Subscriptions, SubscriptionTruth{
 			ID: s.id, Set: s.set.id, Application: s.application, TargetType: s.targetType, Target: s.targetID, Packages: s.packages,
 			Expires: s.until, Sequence: s.seq,
