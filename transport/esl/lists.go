@@ -61,7 +61,7 @@ func (c *Client) show(ctx context.Context, what constant) ([]Row, error) {
 
 // Channels returns the dumps of the live channels. The server's list lags and keeps dead rows, so it only
 // adds to the caller's own candidates.
-func (c *Client) Channels(ctx context.Context, h Headers, candidates []string) (dumps []Event, err error) {
+func (c *Client) Channels(ctx context.Context, h Headers, candidates []string) ([]Event, error) {
 	rows, err := c.show(ctx, "channels")
 	if err != nil {
 		return nil, err
@@ -70,8 +70,13 @@ func (c *Client) Channels(ctx context.Context, h Headers, candidates []string) (
 	for _, row := range rows {
 		ids = append(ids, row["uuid"])
 	}
-	slices.Sort(ids)
-	for some := range slices.Chunk(slices.Compact(ids), batch) { // so that only parsed dumps accumulate
+	return c.Dumps(ctx, h, ids)
+}
+
+// Dumps returns one dump of each live channel among some IDs.
+func (c *Client) Dumps(ctx context.Context, h Headers, ids []string) (dumps []Event, err error) {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	for some := range slices.Chunk(ids, batch) { // so that only parsed dumps accumulate
 		var commands []Command
 		for _, id := range some {
 			commands = append(commands, API("uuid_dump %s", ID(id)))

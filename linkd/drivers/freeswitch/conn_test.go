@@ -2,6 +2,7 @@ package freeswitch
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -288,4 +289,28 @@ func TestListsMayTakeLongerThanTheConnectTimeout(t *testing.T) {
 		c.Close()
 		time.Sleep(time.Minute) // the server works through its commands
 	})
+}
+
+func TestNewLinkFindsThePartiesThatTheChannelListLacks(t *testing.T) {
+	for name, c := range map[string]struct{ recording, mark, want string }{
+		"in a room":   {"conference-room", "three", "101=connected 102=connected"},
+		"in a bridge": {"inbound-hold", "talking", "101=connected"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := load(t, c.recording)
+			synctest.Test(t, func(t *testing.T) {
+				const command = "show channels as json"
+				p := newPBX(t, r)
+				p.playUntil(r, c.mark)
+				var list struct{ Rows []map[string]string }
+				if err := json.Unmarshal([]byte(p.answers[command]), &list); err != nil {
+					t.Fatal(err)
+				}
+				p.answers[command] = fmt.Sprintf(`{"row_count":1,"rows":[{"uuid":%q}]}`, list.Rows[0]["uuid"])
+				if got := calls(p.connect(newCluster())); got != c.want {
+					t.Errorf("with only the oldest channel in the list, the link has %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -200,6 +201,26 @@ func (s *server) readLists(ctx context.Context, r *reading) (l lists, err error)
 	if l.rooms, err = s.client.Rooms(ctx); err != nil {
 		return l, err
 	}
-	l.dumps, err = s.client.Channels(ctx, s.wanted(), r.candidates)
+	l.dumps, err = s.client.Channels(ctx, s.wanted(), slices.AppendSeq(r.candidates, maps.Keys(l.rooms)))
+	if err != nil {
+		return l, err
+	}
+	peers, err := s.client.Dumps(ctx, s.wanted(), unlistedPeers(l.dumps))
+	l.dumps = append(l.dumps, peers...)
 	return l, err
+}
+
+// unlistedPeers returns the channels that some dumps name as their far ends, and that have no dump. They may have
+// ended, or be younger than the channel list.
+func unlistedPeers(dumps []esl.Event) (ids []string) {
+	listed := map[string]bool{"": true}
+	for _, e := range dumps {
+		listed[e[channelID]] = true
+	}
+	for _, e := range dumps {
+		if peer := e[variable+"bridge_uuid"]; !listed[peer] {
+			ids = append(ids, peer)
+		}
+	}
+	return ids
 }
