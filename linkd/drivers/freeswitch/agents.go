@@ -143,15 +143,26 @@ func (p *pbxModel) callCenter(c *callgraph.Channel, e esl.Event) {
 	case !caller.InCall():
 	case action == "bridge-agent-start" && c != nil:
 		p.agentChosen(caller, c, e)
-		if a != nil {
-			p.ConnectAgent(p.Resolve(a.user), c)
-		}
+		p.connectAgent(a, c, e)
 	case (action == "member-queue-start" || action == "member-queue-resume") && advance(&caller.MoveEvent, e):
 		p.joinQueue(caller, queue, e)
 	case action == "member-queue-end" && e["CC-Cause"] == "Cancel" && caller.Queue == p.QueueDevice(caller, queue) && advance(&caller.MoveEvent, e):
 		p.exitQueue(caller, e["CC-Cancel-Reason"])
 	}
 	p.concerned = p.concerned || own || a != nil
+}
+
+// connectAgent takes the channel by which an agent has answered a queue's call. a is nil if the lists lack the agent.
+// No event reports a tier, so a new agent's first call can precede the lists that show it.
+func (p *pbxModel) connectAgent(a *agent, c *callgraph.Channel, e esl.Event) {
+	device := c.Device
+	if a != nil {
+		device = p.Resolve(a.user)
+		p.ConnectAgent(device, c)
+	}
+	if queue, own := p.queue(e["CC-Queue"]); own && (a == nil || len(a.queues) == 0) {
+		p.CreditNewMember(device, queue, c)
+	}
 }
 
 func (p *pbxModel) joinQueue(c *callgraph.Channel, queue string, e esl.Event) {

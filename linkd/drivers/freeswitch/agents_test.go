@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/drivers/driver"
 )
@@ -179,4 +180,43 @@ func TestOnlyALeaderStartsAPendingWrapUp(t *testing.T) {
 			t.Errorf("the new leader has sent %q, want %q", got, want)
 		}
 	})
+}
+
+// The member is no DN, so only the call's facts can name it.
+func TestMemberIsCreditedBeforeTheListsShowIt(t *testing.T) {
+	const agents, tiers = "callcenter_config agent list", "callcenter_config tier list"
+	for name, c := range map[string]struct {
+		empty []string
+		level uint32
+		want  []string
+	}{
+		"listed":           {nil, fsm.MaxLevel, []string{"101"}},
+		"without its tier": {[]string{tiers}, fsm.MaxLevel, []string{"101"}},
+		"unknown":          {[]string{agents, tiers}, fsm.MaxLevel, []string{"101"}},
+		"level 18":         {[]string{tiers}, 18, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := load(t, "queue-answer")
+			for _, answers := range r.Answers {
+				for _, list := range c.empty {
+					answers[list] = "+OK\n"
+				}
+			}
+			synctest.Test(t, func(t *testing.T) {
+				p, k := newPBX(t, r), newCluster()
+				k.unmonitored, k.level = "101", c.level
+				k.lead(p.connect(k))
+				p.playUntil(r, "talking")
+				var credited []string
+				for _, f := range locked(k, func() []*fsmpb.Fact { return k.facts }) {
+					if agent := f.GetCall().GetCourse().GetAgent(); agent != "" {
+						credited = append(credited, agent)
+					}
+				}
+				if !slices.Equal(credited, c.want) {
+					t.Errorf("the call is credited to %q, want %q", credited, c.want)
+				}
+			})
+		})
+	}
 }

@@ -250,7 +250,8 @@ type cluster struct {
 	epoch uint64
 	level uint32
 
-	reachable []string // the links of other servers
+	reachable   []string // the links of other servers
+	unmonitored string   // one of dns
 }
 
 func newCluster() *cluster {
@@ -263,11 +264,14 @@ func locked[T any](k *cluster, f func() T) T {
 	return f()
 }
 
-func (k *cluster) Wanted(device string) bool { return slices.Contains(dns, device) }
-func (k *cluster) Level() uint32             { return k.level }
-func (k *cluster) HasJournal() bool          { return true }
-func (k *cluster) ServerSharedWith() string  { return "beta" }
-func (k *cluster) Epoch() (uint64, bool)     { return locked(k, func() uint64 { return k.epoch }), false }
+func (k *cluster) Wanted(device string) bool {
+	return device != k.unmonitored && slices.Contains(dns, device)
+}
+
+func (k *cluster) Level() uint32            { return k.level }
+func (k *cluster) HasJournal() bool         { return true }
+func (k *cluster) ServerSharedWith() string { return "beta" }
+func (k *cluster) Epoch() (uint64, bool)    { return locked(k, func() uint64 { return k.epoch }), false }
 func (k *cluster) StoredValue(key string) string {
 	return locked(k, func() string { return k.notes[key] })
 }

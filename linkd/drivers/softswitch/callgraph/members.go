@@ -51,9 +51,23 @@ func (g *Graph) credit(c *Channel, device string) {
 	}
 	inOwnQueue := func(x *Member) bool { return g.Wanted(g.Resolve(x.Queue)) }
 	if isMonitored || slices.ContainsFunc(g.Agents[device].Members, inOwnQueue) { // otherwise it may be another tenant's
-		withAgent := func(e *fsmpb.CallEvent) { e.Course.Agent, e.Course.Silent = g.AgentID(device), false } // also during an announcement
-		g.supplement(c.Call, fsmpb.EventType_CALL_INFORMATION, c.Call.Shown(c.Device), detail{more: withAgent})
+		g.nameMember(c, device)
 	}
+}
+
+// levelNewMembers is the feature level from which a member is credited before the lists show its queues.
+const levelNewMembers = 19
+
+// CreditNewMember is the credit of ConnectAgent for a member whose queues are not listed yet. queue has chosen it.
+func (g *Graph) CreditNewMember(device, queue string, c *Channel) {
+	if g.at(levelNewMembers) && c.InCall() && !c.IsWire() && !g.Wanted(device) && g.Wanted(g.Resolve(queue)) {
+		g.nameMember(c, device)
+	}
+}
+
+func (g *Graph) nameMember(c *Channel, device string) {
+	withAgent := func(e *fsmpb.CallEvent) { e.Course.Agent, e.Course.Silent = g.AgentID(device), false } // also during an announcement
+	g.supplement(c.Call, fsmpb.EventType_CALL_INFORMATION, c.Call.Shown(c.Device), detail{more: withAgent})
 }
 
 // queueState is an agent's state in the queue with one of the PBX's names.
