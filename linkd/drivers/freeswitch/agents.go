@@ -155,10 +155,12 @@ func (p *pbxModel) callCenter(c *callgraph.Channel, e esl.Event) {
 // connectAgent takes the channel by which an agent has answered a queue's call. a is nil if the lists lack the agent.
 // No event reports a tier, so a new agent's first call can precede the lists that show it.
 func (p *pbxModel) connectAgent(a *agent, c *callgraph.Channel, e esl.Event) {
-	device := c.Device
+	var device string
 	if a != nil {
 		device = p.Resolve(a.user)
 		p.ConnectAgent(device, c)
+	} else if !c.IsPhone() {
+		device = p.DN(strings.TrimSuffix(e["CC-Agent"], "@"+p.domain))
 	}
 	if queue, own := p.queue(e["CC-Queue"]); own && (a == nil || len(a.queues) == 0) {
 		p.CreditNewMember(device, queue, c)

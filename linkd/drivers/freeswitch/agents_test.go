@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/drivers/driver"
 )
@@ -182,41 +181,59 @@ func TestOnlyALeaderStartsAPendingWrapUp(t *testing.T) {
 	})
 }
 
-// The member is no DN, so only the call's facts can name it.
+const agentList, tierList = "callcenter_config agent list", "callcenter_config tier list"
+
+// credits plays a recording while some lists stay empty, and returns the agents that its calls' facts name.
+func credits(t *testing.T, r recording, k *cluster, domain string, emptyLists ...string) (agents []string) {
+	for _, answers := range r.Answers {
+		for _, list := range emptyLists {
+			answers[list] = "+OK\n"
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		p := newPBX(t, r)
+		k.lead(p.open(p.link(k, domain)))
+		p.playUntil(r, "end")
+	})
+	for _, f := range k.facts {
+		if agent := f.GetCall().GetCourse().GetAgent(); agent != "" {
+			agents = append(agents, agent)
+		}
+	}
+	return agents
+}
+
 func TestMemberIsCreditedBeforeTheListsShowIt(t *testing.T) {
-	const agents, tiers = "callcenter_config agent list", "callcenter_config tier list"
-	for name, c := range map[string]struct {
-		empty []string
-		level uint32
-		want  []string
-	}{
-		"listed":           {nil, fsm.MaxLevel, []string{"101"}},
-		"without its tier": {[]string{tiers}, fsm.MaxLevel, []string{"101"}},
-		"unknown":          {[]string{agents, tiers}, fsm.MaxLevel, []string{"101"}},
-		"level 18":         {[]string{tiers}, 18, nil},
+	for _, c := range []struct{ recording, domain, member string }{
+		{"queue-answer", "acme.test", "101"},
+		{"agents/mobile", "t1.test", "5559002"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			r := load(t, "queue-answer")
-			for _, answers := range r.Answers {
-				for _, list := range c.empty {
-					answers[list] = "+OK\n"
-				}
+		for _, emptyLists := range [][]string{nil, {tierList}, {agentList, tierList}} {
+			k := newCluster()
+			k.unmonitored = c.member
+			if got := credits(t, load(t, c.recording), k, c.domain, emptyLists...); !slices.Equal(got, []string{c.member}) {
+				t.Errorf("without %q, the call is credited to %q, want %s", emptyLists, got, c.member)
 			}
-			synctest.Test(t, func(t *testing.T) {
-				p, k := newPBX(t, r), newCluster()
-				k.unmonitored, k.level = "101", c.level
-				k.lead(p.connect(k))
-				p.playUntil(r, "talking")
-				var credited []string
-				for _, f := range locked(k, func() []*fsmpb.Fact { return k.facts }) {
-					if agent := f.GetCall().GetCourse().GetAgent(); agent != "" {
-						credited = append(credited, agent)
-					}
-				}
-				if !slices.Equal(credited, c.want) {
-					t.Errorf("the call is credited to %q, want %q", credited, c.want)
-				}
-			})
-		})
+		}
+	}
+}
+
+func TestUnlistedMemberIsNotCreditedAtLevel18(t *testing.T) {
+	k := newCluster()
+	k.unmonitored, k.level = "101", 18
+	if got := credits(t, load(t, "queue-answer"), k, "acme.test", tierList); len(got) > 0 {
+		t.Errorf("the call is credited to %q", got)
+	}
+}
+
+func TestAnotherTenantsPhoneIsNotCredited(t *testing.T) {
+	r := load(t, "queue-answer")
+	for i, event := range r.Stream {
+		if header(event, "Call-Direction") == "outbound" {
+			r.Stream[i] = strings.NewReplacer("600%40acme", "600%40acme", "acme.test", "beta.test").Replace(event)
+		}
+	}
+	if got := credits(t, r, newCluster(), "acme.test", agentList, tierList); len(got) > 0 {
+		t.Errorf("the call is credited to %q", got)
 	}
 }

@@ -58,9 +58,18 @@ func (g *Graph) credit(c *Channel, device string) {
 // levelNewMembers is the feature level from which a member is credited before the lists show its queues.
 const levelNewMembers = 19
 
-// CreditNewMember is the credit of ConnectAgent for a member whose queues are not listed yet. queue has chosen it.
+// CreditNewMember names the member that a queue has connected by a channel, before the lists show that membership.
+// If device is empty, the member is known by the number of the phone that has answered.
 func (g *Graph) CreditNewMember(device, queue string, c *Channel) {
-	if g.at(levelNewMembers) && c.InCall() && !c.IsWire() && !g.Wanted(device) && g.Wanted(g.Resolve(queue)) {
+	if !g.at(levelNewMembers) || !c.InCall() || !g.Wanted(g.Resolve(queue)) {
+		return
+	}
+	if c.IsWire() {
+		c = cmp.Or(g.answeredFor(c.Call, device), c)
+	}
+	device = cmp.Or(device, c.Device)
+	isCredited := g.Wanted(device) && (c.Device == device || g.Agents[device] != nil)
+	if !isCredited && !c.IsWire() && !c.IsForeign() {
 		g.nameMember(c, device)
 	}
 }
