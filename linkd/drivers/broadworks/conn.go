@@ -52,6 +52,7 @@ func (c *Conn) StartMonitor(device string, done func(answered bool)) {
 		return
 	}
 	c.link.conn.AfterBackOff(driver.PriorityMonitor, xsp.ForSubscribing, func(ctx context.Context) {
+		subs.AwaitLearnt(ctx) // without the lock, for which a client's request may wait
 		defer c.link.subscribing.Lock(device)()
 		fact := c.subscribe(ctx, device)
 		c.WithEventLock(func() {

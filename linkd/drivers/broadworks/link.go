@@ -18,7 +18,7 @@ type link struct {
 	conn  *xsp.Conn
 	users *xsiusers.Directory
 	subs  *xsisubs.Table
-	// subscribing is held by device. It keeps the start of a monitor apart from a change of that device's user.
+	// subscribing has a lock for each device, which separates the start of its monitor from a change of its user.
 	subscribing work.KeyLocks
 	// views needs the connection's event lock.
 	views *xsiviews.Views

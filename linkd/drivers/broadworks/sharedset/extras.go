@@ -42,7 +42,7 @@ type extras struct {
 	o        Options
 	conn     *xsp.Conn
 	renewals *xsisubs.Renewals // by renewalKey
-	// changing is held by renewalKey while an extra is made or deleted. A late request would replace its successor.
+	// changing has a lock for each renewalKey. Without it, a late request could replace a later subscription.
 	changing work.KeyLocks
 
 	mu        sync.Mutex
@@ -138,6 +138,9 @@ func (e *extras) complete(device string) {
 
 // subscribe requests an absent extra, if it is still needed.
 func (e *extras) subscribe(ctx context.Context, s xsisubs.Subject) {
+	if e.get(s).phase != absent { // a duplicate must not occupy a request slot while it waits for the lock
+		return
+	}
 	defer e.changing.Lock(renewalKey(s))()
 	if !e.areNeeded(s.Device) || !e.advance(s, absent, requested) {
 		return

@@ -14,9 +14,7 @@ import (
 // Subscribe gives a device a subscription, and returns the fact of its monitor. That is nil if the server has not
 // responded.
 func (t *Table) Subscribe(ctx context.Context, device string) *fsmpb.Fact {
-	select {
-	case <-t.learnt:
-	case <-ctx.Done():
+	if !t.AwaitLearnt(ctx) {
 		return nil
 	}
 	if t.HasMonitor(device) {
@@ -34,6 +32,16 @@ func (t *Table) Subscribe(ctx context.Context, device string) *fsmpb.Fact {
 		return monitored(device, t.source.Continues(device, inherited.SubscriptionID))
 	}
 	return t.subscribeNew(ctx, device, users)
+}
+
+// AwaitLearnt waits for the end of Learn. It returns false if ctx ends first.
+func (t *Table) AwaitLearnt(ctx context.Context) bool {
+	select {
+	case <-t.learnt:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // subscribeNew is Subscribe for a device without an inherited subscription.
@@ -92,13 +100,11 @@ func (t *Table) refusalFact(device string, refusal error) *fsmpb.Fact {
 
 // Unsubscribe ends the subscriptions to a device, if it has any.
 func (t *Table) Unsubscribe(ctx context.Context, device string) {
-	id, ok := t.ID(device)
-	if !ok {
-		return
+	if id, ok := t.ID(device); ok {
+		t.remove(device) // first, or a refresh that fails meanwhile would report a gap
+		t.Delete(ctx, device, id)
 	}
-	t.remove(device) // first, or a refresh that fails meanwhile would report a gap
-	t.Delete(ctx, device, id)
-	t.source.DropPackages(ctx, device)
+	t.source.DropPackages(ctx, device) // they can outlive that subscription
 }
 
 // Delete deletes one of the server's subscriptions to a device, and logs a failure.
