@@ -85,3 +85,22 @@ func TestLostSubscriptionPutsTheUsersSettingsInDoubt(t *testing.T) {
 		}
 	})
 }
+
+// A server that refreshes no setting's subscription would otherwise be audited without end.
+func TestLostSubscriptionOfASettingStartsNoAudit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var server forgetfulServer
+		s := New(Options{Server: server, Logger: hclog.NewNullLogger()})
+		d := s.trim(t.Context(), dn, target)
+		if err := s.add(t.Context(), d, xsi.PackageDoNotDisturb, server.Subscribe); err != nil {
+			t.Fatal(err)
+		}
+		s.beginAudit()
+		if err := s.refresh(t.Context(), driver.PriorityIdle, d.subscriptions[0], ignoreSnapshot()); err != errGone {
+			t.Fatalf("the refresh returns %v, want %v", err, errGone)
+		}
+		if _, due := s.beginAudit(); due {
+			t.Error("an audit follows the loss")
+		}
+	})
+}
