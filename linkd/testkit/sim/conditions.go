@@ -77,6 +77,14 @@ func (s *situation) replacesEveryKeeper() bool {
 	return s.o.hot() && !s.o.Strict && s.keepsQuorum() && s.overlaps() && s.keepers() > 0 && s.movesBeforeFailure() >= s.keepers()
 }
 
+// blocksOnlyKeeper reports whether a slow command blocks the leader's connection, while faults take all standbys.
+func (s *situation) blocksOnlyKeeper() bool {
+	standbys := s.plan
+	standbys.links = slices.Clone(s.links)
+	standbys.links[s.leader] = nil
+	return s.o.hot() && s.overlaps() && s.keepers() > 0 && standbys.keepers() == 0 && slices.ContainsFunc(s.e, s.blocksLink)
+}
+
 // movesToYoungStandby reports whether a planned move can meet a standby that is only seconds old.
 func (s *situation) movesToYoungStandby() bool {
 	if s.moves() == 0 {

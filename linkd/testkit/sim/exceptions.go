@@ -68,6 +68,11 @@ var lossExceptions = []exception{
 		reason: withheld("guarantees.md", "Other failures can cause a gap"),
 	},
 	{
+		name: "slow-command-without-a-standby", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).blocksOnlyKeeper,
+		reason: assumption("Without a standby, that is a gap"),
+	},
+	{
 		name: "every-standby-young", check: promise.NoLoss, during: untilSecondClaim,
 		when:   (*situation).replacesEveryKeeper,
 		reason: knownFault("A new standby needs about a second"),
@@ -200,6 +205,11 @@ var reports = []exception{
 		name: "gap-after-a-backlog", check: promise.GapStartsInTime,
 		when: always, by: func(s *situation) time.Duration { return s.e.heldFor() + s.e.lengthOf(Bandwidth) },
 		reason: assumption("A gap's times are those of receipt"),
+	},
+	{
+		name: "island-forms-on-a-stalled-node", check: promise.GapStartsInTime, // its clients miss what the cluster reads through it
+		when: func(s *situation) bool { return s.islandFormed && s.e.has(Pause) }, by: fixed(isolationTime),
+		reason: withheld("guarantees.md", "If only one CSTA or Cisco client has missed events, Holdline lists no gap"),
 	},
 	{
 		name: "gap-starts-by-a-wrong-clock", check: promise.GapStartsInTime,

@@ -68,6 +68,8 @@ func TestScheduleAndLayoutDecideThePromise(t *testing.T) {
 		"the only link's site":            {Options{}, Episode{fault(SwitchSiteCut, 0, 25000, 0)}, ""},
 		"that site for longer":            {Options{}, Episode{fault(SwitchSiteCut, 0, 45000, 0)}, "long-silence"},
 		"a firewall":                      {Options{}, Episode{fault(SwitchFirewall, 0, 9000, 0)}, "forgotten-connections"},
+		"a slow command and a standby":    {Options{Protocol: FreeSWITCH}, Episode{{SlowResponse, 0, 10, 100, 3}, fault(SwitchCut, 1, 100, 0)}, ""},
+		"a slow command and no standby":   {Options{Protocol: FreeSWITCH}, Episode{fault(SlowResponse, 0, 100, 3), fault(SwitchCut, 1, 100, 0), fault(SwitchCut, 2, 100, 0)}, "slow-command-without-a-standby every-standby-young"},
 		"a cold leader":                   {Options{Traits: []Trait{Cold}}, Episode{crash}, "no-hot-standby"},
 		"a cold follower":                 {Options{Traits: []Trait{Cold}}, Episode{fault(Crash, 1, 100, 0)}, ""},
 	} {
