@@ -79,10 +79,13 @@ func (s *situation) replacesEveryKeeper() bool {
 
 // blocksOnlyKeeper reports whether a slow command blocks the leader's connection, while faults take all standbys.
 func (s *situation) blocksOnlyKeeper() bool {
+	if !s.o.hot() || !s.overlaps() || s.keepers() == 0 || !slices.ContainsFunc(s.e, s.blocksLink) {
+		return false
+	}
 	standbys := s.plan
 	standbys.links = slices.Clone(s.links)
 	standbys.links[s.leader] = nil
-	return s.o.hot() && s.overlaps() && s.keepers() > 0 && standbys.keepers() == 0 && slices.ContainsFunc(s.e, s.blocksLink)
+	return standbys.keepers() == 0
 }
 
 // movesToYoungStandby reports whether a planned move can meet a standby that is only seconds old.
